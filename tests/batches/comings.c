@@ -127,9 +127,7 @@ void comings_judge_promotion(struct world *w, const struct job *j)
 
 static void judge_new_machines(struct world *w, const struct job *j)
 {
-	oracle_expect(w,
-		!w->spares_release ||
-			(j->stops ? !lead_is_reverting(&j->lead) : j->lead.has_promoted),
+	oracle_expect(w, !w->spares_release || !lead_is_reverting(&j->lead),
 		"new machines keep a good release from the fleet");
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		if (j->lead.end == LEAD_DONE && m->renews_ms != 0 &&

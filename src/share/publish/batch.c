@@ -96,7 +96,8 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	/* The others may need this machine for the files, and a turn may yet fail or succeed. */
 	if (has_all && t->refusing > 0 && t->loading + open == 0)
 		b->failure = BATCH_REFUSED;
-	b->is_through = has_all && t->by_turn[TURN_AWAITED] + open + t->refusing == t->back_failing;
+	b->is_through = has_all && t->unturned <= b->size &&
+	                t->by_turn[TURN_AWAITED] + open + t->refusing == t->back_failing;
 	b->hold = find_hold(b, v);
 }
 
@@ -107,7 +108,8 @@ bool batch_awaits_only_joiners(const struct batch *b)
 
 	if (b->kind != BATCH_ROLLOUT || b->failure != BATCH_NO_FAILURE || b->hold > BATCH_UNSURE)
 		return false;
-	return t->open_founders == 0 && t->open > 0 && (b->stops ? t->open_turns == 0 : has_worked);
+	return t->open_founders == 0 && t->open + t->unturned > 0 &&
+	       (b->stops || b->is_overtime ? t->open_turns == 0 : has_worked);
 }
 
 /* ---- Turns ---- */
@@ -123,7 +125,7 @@ struct places {
 static size_t turns_left(const struct batch *b)
 {
 	if (!b->stops)
-		return SIZE_MAX;
+		return b->is_closed ? 0 : SIZE_MAX;
 	return b->stop_after > b->tally.turns ? b->stop_after - b->tally.turns : 0;
 }
 

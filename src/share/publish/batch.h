@@ -7,9 +7,9 @@
  * canary is such a machine. After its success, up to `size` machines are in their turn at a time.
  * Only a machine that has all files gets a turn, so a slow download does not delay the other
  * machines. The exception is a machine whose command is already failing: it goes first, and the
- * others wait for it. A machine that is down, or whose command still runs for another release,
- * takes up a place in the batch. A machine that shuts down in its turn of a rollout holds up all
- * turns until it is back.
+ * others wait for it. A machine that is down, whose command still runs for another release, or
+ * that still downloads the ordinary release, takes up a place in the batch. A machine that shuts
+ * down in its turn of a rollout holds up all turns until it is back.
  *
  * Before it gives out turns, the publisher asks all machines again. No machine gets a turn while
  * something would keep the rollout from finishing, or while this publisher may be cut off from the
@@ -36,7 +36,8 @@
  *
  * An autoscaler may add machines faster than they download, so that a rollout would never end. If
  * only such machines are left when --wait ends, the batches go into overtime: those that have the
- * files still get their turns, and the others become newcomers.
+ * files still get their turns, and the others become newcomers. Newcomers switch together, so the
+ * batches end only when at most one batch of them has a release whose command has not failed.
  *
  * With --stop-after N, only N machines get a turn, including those that earlier publishers gave
  * one. The release then stays staged, and is called held. The N turns go first to machines that
@@ -98,7 +99,7 @@ struct batch_tally {
 	size_t by_turn[TURN_KINDS];  /* the machines that count, unless they go last or refuse */
 	size_t checking[TURN_KINDS]; /* those in by_turn that have a command */
 	size_t broken; /* they need a turn or are in it; their command failed before it */
-	size_t busy;   /* outside a turn, they run a command or are down (batch_is_down()) */
+	size_t busy;   /* outside a turn, they run a command, catch up, or are down */
 	/* They have switched back in their turn of a revert, but their command fails and is not
 	 * expected to recover. */
 	size_t back_failing;
@@ -110,6 +111,7 @@ struct batch_tally {
 	size_t loading, ahead, fit;
 	/* The machines that keep the batches from their end, and the founders among them. */
 	size_t open, open_founders;
+	size_t unturned; /* newcomers that serve or soon will, and would switch without a turn */
 	/* The machines that a revert without batches would restart, and those that are running a
 	 * command or are down. */
 	size_t restarting;
@@ -125,7 +127,8 @@ struct batch {
 	uint32_t stop_after;
 	uint32_t former;      /* the former release's number; a machine above it has switched */
 	enum batch_kind kind; /* of the staged record; batch_begin() sets it */
-	bool is_overtime;     /* lead.h sets it */
+	bool is_overtime;     /* lead.h sets it, */
+	bool is_closed;       /* and this when overtime has no room for another turn */
 	uint64_t inherited_s; /* lead.h: when an earlier publisher staged the same files; or 0 */
 
 	/* batch_observe() sets these. */

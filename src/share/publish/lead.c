@@ -234,14 +234,15 @@ static enum lead_step time_out(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	if (l->batch.is_overtime || !batch_awaits_only_joiners(&l->batch))
+	if (!batch_awaits_only_joiners(&l->batch))
 		return stop_batches(at);
-	if (l->batch.stops) {
+	if (l->batch.stops || l->batch.is_overtime) {
 		l->cause = BATCH_TIMED_OUT;
 		return end(l, LEAD_NOT_HELD);
 	}
 	l->batch.is_overtime = true;
 	renew_time(at);
+	l->close_ms = l->end_ms;
 	return poll_now(at, true);
 }
 
@@ -252,13 +253,15 @@ static enum lead_step lead_batches(const struct moment *at)
 
 	if (b->failure != BATCH_NO_FAILURE)
 		return stop_batches(at);
+	b->is_closed = b->is_overtime && at->now_ms >= l->close_ms;
 	enum batch_step step = batch_next(b, at->view, at->now_ms);
 	if (step == BATCH_STOP)
 		return succeed(at, LEAD_HELD);
 	if (step == BATCH_FINISH)
 		return l->phase == LEAD_REVERTING ? revert(at) : promote(at);
 	bool is_last_check = step == BATCH_CHECK && b->is_through;
-	if (is_late(at) && !is_last_check)
+	bool is_over = is_late(at) || (b->is_closed && b->tally.open_turns == 0);
+	if (is_over && !is_last_check)
 		return time_out(at);
 	if (step == BATCH_WAIT)
 		return poll_later(at, false);

@@ -25,7 +25,8 @@
  *
  * Once a release has succeeded on all machines it stands, which means that later failures do not
  * revert it. A publisher stops as soon as it hears of a newer publisher's record. The timeout of
- * --wait starts again for each step of a revert, and for each turn in overtime (batch.h).
+ * --wait starts again for each step of a revert, and for each turn in overtime (batch.h). Overtime
+ * gives turns only for the length of one more --wait, and then leaves the release unfinished.
  *
  * A publisher that seems cut off from the servers or the fleet does not revert, because another one
  * may be finishing the rollout.
@@ -64,7 +65,7 @@ enum lead_end {
 	LEAD_REVERTED,
 	/* After these, a release is still staged, or has failed after its promotion. */
 	LEAD_HELD,
-	LEAD_NOT_HELD, /* --stop-after or --continue has timed out, but no turn has gone wrong */
+	LEAD_NOT_HELD, /* --stop-after, --continue or overtime has timed out; no turn has failed */
 	/* The release has succeeded on all machines, but is not promoted: the publisher may be cut
 	 * off, or a new machine has failed. */
 	LEAD_NOT_PROMOTED,
@@ -104,6 +105,7 @@ struct lead {
 	bool has_successor;   /* another one has ended its batches, and may have done so too */
 
 	uint64_t began_ms, end_ms, pause_ms;
+	uint64_t close_ms; /* overtime gives no turn from then on */
 	uint64_t sweep_ms; /* when all machines are asked again */
 	uint64_t paid_ms;  /* the earliest next round that LEAD_REQUEST_MS allows */
 };

@@ -114,6 +114,23 @@ class NewMachines(Comings):
         self.assertEqual(self.history()[0], (2, "current"))
         self.have(nodes, self.second)
 
+    def test_more_than_a_batch_of_them_is_not_left_to_switch_together(self):
+        """They join in the last turn, and their commands for release 1 outlast it."""
+        first, = self.fleet(1)
+        for sequence in (1, 2):
+            self.hold(sequence).touch()
+        publisher = self.stage(self.second)
+        self.in_turn([first], 2)
+        new = [self.follow(Node(self)) for _ in range(2)]
+        lab.wait_for(lambda: len(self.started(1)) == 2, "both install release 1")
+        self.hold(2).unlink()
+        self.row(first, state="complete")
+        self.goes_on(first)
+        self.assertEqual(self.history()[0], (2, "trial"))
+        self.hold(1).unlink()
+        self.ends(publisher)
+        self.assertEqual([what for _, what in self.events(2)], ["start", "end"] * 3)
+
     def test_a_hold_is_not_reverted(self):
         publisher, _, new = self.with_new_machine("--stop-after", 1)
         self.assertIn(f"{new.ip} did not have all files yet", self.ends(publisher, 7))

@@ -487,9 +487,9 @@ static void a_release_is_finished_without_a_joiner_that_still_downloads(void **)
 {
 	begin_with_joiner("ccl");
 	next("ccl");
-	assert_int_equal(outcome("ccrl"), LEAD_PROMOTE);
+	assert_int_equal(outcome("ccl"), LEAD_PROMOTE);
 	uint64_t promoted_ms = bed.now_ms;
-	assert_int_equal(ending("cccl"), LEAD_NOT_DONE);
+	assert_int_equal(ending("ccl"), LEAD_NOT_DONE);
 	assert_int_equal(bed.now_ms - promoted_ms, LEAD_LAST_MS);
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
 }
@@ -502,6 +502,25 @@ static void a_joiner_that_has_the_files_in_time_still_gets_its_turn(void **)
 	assert_string_equal(turns("cccr"), "---x");
 	poll_for("ccct", LEAD_STEP_MS / 2);
 	assert_int_equal(outcome("cccc"), LEAD_PROMOTE);
+}
+
+static void more_than_a_batch_of_slow_joiners_leaves_the_release_unfinished(void **)
+{
+	begin_with_joiner("ccll");
+	assert_int_equal(ending("ccll"), LEAD_NOT_HELD);
+	assert_int_equal(bed.now_ms - lead.began_ms, WAIT_MS + LEAD_STEP_MS);
+}
+
+static void overtime_lets_its_last_turn_end_and_gives_no_other(void **)
+{
+	begin_with_joiner("cclll");
+	poll_for("cclll", LEAD_STEP_MS / 2);
+	assert_string_equal(turns("ccrll"), "--x--");
+	poll_for("cctrl", LEAD_STEP_MS * 3 / 4);
+	uint64_t ended_ms = bed.now_ms;
+	assert_int_equal(ending("cccrl"), LEAD_NOT_HELD);
+	assert_int_equal(bed.now_ms, ended_ms);
+	assert_false(turn_is_given(bed.machines[3].turn));
 }
 
 static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **)
@@ -603,6 +622,8 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_silent_follower_gets_a_last_call),
 		cmocka_unit_test(a_release_is_finished_without_a_joiner_that_still_downloads),
 		cmocka_unit_test(a_joiner_that_has_the_files_in_time_still_gets_its_turn),
+		cmocka_unit_test(more_than_a_batch_of_slow_joiners_leaves_the_release_unfinished),
+		cmocka_unit_test(overtime_lets_its_last_turn_end_and_gives_no_other),
 		cmocka_unit_test(a_joiner_that_fails_or_hangs_has_the_release_reverted),
 		cmocka_unit_test(a_hold_is_not_reverted_for_a_joiner),
 		cmocka_unit_test(only_a_job_that_goes_on_with_a_staged_release_inherits_its_time),
