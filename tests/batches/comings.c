@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Draws and judges fleets whose machines come and go during a rollout without --expect. */
-#include "sim.h"
+/* Draws fleets whose machines reboot or join during a rollout, and judges those that join. */
+#include <sys/param.h>
 
-#define FOR_GOOD_MS (NEVER / 2)
+#include "sim.h"
 
 static bool one_in(struct world *w, uint32_t number)
 {
@@ -33,39 +33,17 @@ struct world *world_of_reboots(uint64_t seed)
 		                                                 : world_between(w, 3000, 45000);
 	if (one_stays_down)
 		w->machines[0].reboot_ms = FOR_GOOD_MS;
-	w->has_reboots = true;
+
 	w->batch = (uint32_t)world_between(w, 1, 2);
-	w->ignores_unreachable = !all_stay_down && one_in(w, 3);
-	w->is_calm = !one_stays_down || w->ignores_unreachable;
+	w->ignores_unreachable = one_in(w, 3);
+	w->is_calm = !one_stays_down || (w->ignores_unreachable && !all_stay_down);
 	w->wait_ms = w->is_calm ? 600000 : (uint32_t)world_between(w, 10000, 120000);
-	if (!w->ignores_unreachable && one_in(w, 2))
+	if (one_in(w, 2))
 		draw_retry(w);
 	return w;
 }
 
-/* The publisher has asked all machines after since_ms. */
-void comings_judge_turns(struct world *w, uint64_t since_ms)
-{
-	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
-		if (w->has_reboots && !w->ignores_unreachable && m->power == SHUT_DOWN)
-			oracle_expect(w, w->size > 1 && m->down_ms >= since_ms,
-				"a turn is given while a machine is down in its turn");
-}
-
-static void judge_reboots(struct world *w, const struct job *j)
-{
-	enum lead_outcome outcome = lead_outcome(&j->lead, &j->view);
-	bool vouches = outcome == OUTCOME_REVERTED ||
-	               (outcome == OUTCOME_RELEASED && !w->ignores_unreachable);
-
-	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
-		oracle_expect(w, !vouches || m->power != SHUT_DOWN,
-			"the outcome hides a machine that is down in its turn");
-}
-
 /* ---- New machines ---- */
-
-#define NOTICE_MS 3000 /* by then a publisher has seen that a download has ended */
 
 /* The directory has just restarted, and first knows only the one machine that is not slow. */
 static void draw_slow_founders(struct world *w)
@@ -114,32 +92,44 @@ void comings_tick(struct world *w)
 	w->spares_release = false;
 }
 
-void comings_judge_promotion(struct world *w, const struct job *j)
+void comings_judge_promotion(struct world *w)
 {
 	for (const struct machine *m = w->machines; w->join_ms != 0 && m < w->machines + w->count;
 		m++) {
-		bool is_due = m->loaded_ms != 0 &&
-		              m->loaded_ms + NOTICE_MS < j->start_ms + w->wait_ms;
+		bool is_due = m->loaded_ms != 0 && m->loaded_ms + NOTICE_MS < w->now_ms;
 		oracle_expect(w, !is_due || (letter_of(m->current) == RELEASE && !m->is_out),
 			"a new machine has had the files, but has not succeeded");
 	}
 }
 
-static void judge_new_machines(struct world *w, const struct job *j)
+/* Whether the release could be finished with at most a batch of machines that have no turn. */
+static bool could_finish(const struct world *w)
 {
-	oracle_expect(w, !w->spares_release || !lead_is_reverting(&j->lead),
-		"new machines keep a good release from the fleet");
-	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
-		if (j->lead.end == LEAD_DONE && m->renews_ms != 0 &&
-			m->renews_ms < j->round_ms + RECORD_RENEW_MS)
-			oracle_expect(w, letter_of(m->current) == RELEASE,
-				"status 0 hides a new machine");
+	size_t behind = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		if (letter_of(m->current) != FORMER)
+			continue;
+		if (m->loaded_ms != 0)
+			return false;
+		behind++;
+	}
+	return behind <= w->batch;
 }
 
 void comings_judge_end(struct world *w, const struct job *j)
 {
-	if (w->has_reboots)
-		judge_reboots(w, j);
-	if (w->join_ms != 0)
-		judge_new_machines(w, j);
+	const struct record *newest = w->history.records;
+
+	if (w->join_ms == 0 || !w->spares_release)
+		return;
+	oracle_expect(w, newest->list[0] == RELEASE, "new machines get a good release reverted");
+	oracle_expect(w, j->stops || !newest->is_staged || !could_finish(w),
+		"new machines keep a good release from the fleet");
+	for (const struct machine *m = w->machines; !j->stops && m < w->machines + w->count; m++)
+		if (m->loaded_ms != 0 && m->loaded_ms < j->start_ms + w->wait_ms + NOTICE_MS)
+			oracle_expect(w, !newest->is_staged || letter_of(m->current) == RELEASE,
+				"a new machine gets no turn in overtime");
+	oracle_expect(w, w->now_ms < j->start_ms + 3 * MAX(w->wait_ms, LEAD_STEP_MS),
+		"new machines keep a publisher from its end");
 }

@@ -5,7 +5,7 @@
 
 #include "sim.h"
 
-#define WORLDS         7
+#define WORLDS         8
 #define LOSS_PERMILLE  10
 #define LOSS_RATIO_MAX 1.3
 #define LOSS_RUNS      5
@@ -13,33 +13,36 @@
 /* Each seed has one world of each kind. */
 static struct world *(*const draws[WORLDS])(uint64_t) = {world_draw, world_of_jobs,
 	world_of_mishaps, world_of_one_witness, world_of_hanging_command, world_of_reboots,
-	world_of_autoscaler};
+	world_of_autoscaler, world_of_churn};
 
 static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {
-	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {};
+	size_t findings = 0, machines = 0, demanded = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {};
 
 	for (uint64_t run = WORLDS * first; run < WORLDS * (last + 1); run++) {
 		uint64_t seed = run / WORLDS;
+		if (getenv("WORLD") && run % WORLDS != strtoul(getenv("WORLD"), NULL, 10))
+			continue;
 		struct world *w = draws[run % WORLDS](seed);
 		w->traces = first == last && !wanted;
 		world_run(w);
 		const char *finding = w->finding;
 		machines += w->count;
+		demanded += w->churn.demanded;
 		for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++)
 			ends[j->lead.end] += j->has_concluded;
 		free(w);
 		if (!finding || (wanted && !strstr(finding, wanted)))
 			continue;
-		printf("seed %" PRIu64 ": %s\n", seed, finding);
+		printf("seed %" PRIu64 ", world %" PRIu64 ": %s\n", seed, run % WORLDS, finding);
 		findings++;
 		if (wanted)
 			return 1;
 	}
 	printf("seeds %" PRIu64 "..%" PRIu64 ": %zu findings; %zu machines; publishers: %zu done, "
-	       "%zu held, %zu reverted, %zu overtaken, %zu cut off\n",
+	       "%zu held, %zu reverted, %zu overtaken, %zu cut off; %zu had to succeed in churn\n",
 		first, last, findings, machines, ends[LEAD_DONE], ends[LEAD_HELD],
-		ends[LEAD_REVERTED], ends[LEAD_OVERTAKEN], ends[LEAD_CUT_OFF]);
+		ends[LEAD_REVERTED], ends[LEAD_OVERTAKEN], ends[LEAD_CUT_OFF], demanded);
 	return findings > 0;
 }
 

@@ -93,12 +93,20 @@ void oracle_jobs_end(struct world *w)
 			last = j;
 	if (!last || !last->has_concluded || !record_is_rollback(&last->lead.plan.record))
 		return;
-	if (last->lead.end == LEAD_OVERTAKEN || last->lead.cause == BATCH_TURN_FAILED)
+	if (last->lead.end == LEAD_OVERTAKEN)
 		return;
+	bool is_whole = true;
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		/* UNKNOWABLE: whether these files have crashed it. */
+		if (m->power == CRASHED && m->left_in_turn == last->list)
+			return;
+		is_whole = is_whole && (m->power == UP || (m->has_left_well && !m->left_in_turn &&
+								  w->expected == 0));
+	}
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		oracle_expect(w, m->power != UP || letter_of(m->current) == last->list,
 			"the rollback does not cure a live machine");
-	if (w->fault_count == 0)
+	if (is_whole)
 		oracle_expect(
 			w, last->lead.end == LEAD_DONE, "a rollback does not end with status 0");
 }

@@ -26,11 +26,23 @@ static bool is_named(const struct world *w, const struct machine *m)
 	return m->named_ms > w->now_ms && (!w->hides_honest || is_liar(m));
 }
 
-static bool is_named_in_turn(const struct world *w, const struct job *j, const struct machine *m)
+/* Returns the TTL of an announcement that was made at that time, or 0 if it is gone. */
+static uint32_t ttl_of(const struct world *w, uint64_t at_ms)
 {
-	return j->view.state.staged.sequence != 0 && m->left_list == j->view.state.record.list[0] &&
-	       !w->hides_honest && m->down_ms > w->server_ms &&
-	       w->now_ms < m->down_ms + RECORD_TTL_S * UINT64_C(1000);
+	uint64_t age_s = (w->now_ms - at_ms) / 1000;
+
+	return at_ms > w->server_ms && age_s < RECORD_TTL_S ? RECORD_TTL_S - (uint32_t)age_s : 0;
+}
+
+static struct shutdown_ttls shutdown_of(
+	const struct world *w, const struct job *j, const struct machine *m)
+{
+	uint32_t list = j->view.files_tag >> 24;
+
+	if (!j->view.has_turns || w->hides_honest)
+		return (struct shutdown_ttls){};
+	return (struct shutdown_ttls){.turn_s = ttl_of(w, m->in_turn_ms),
+		.files_s = list ? ttl_of(w, m->turn_files_ms[list - 'a']) : 0};
 }
 
 /* Returns the time that it takes. */
@@ -42,8 +54,8 @@ static uint64_t look_up(struct world *w, struct job *j)
 
 	for (size_t n = 0; answers && n < w->count; n++) {
 		size_t i = (first + n) % w->count;
-		if (j->is_known[i] ||
-			(!is_named(w, &w->machines[i]) && !is_named_in_turn(w, j, &w->machines[i])))
+		if (j->is_known[i] || (!is_named(w, &w->machines[i]) &&
+					      shutdown_of(w, j, &w->machines[i]).turn_s == 0))
 			continue;
 		j->is_known[i] = true;
 		j->real[v->count] = &w->machines[i];
@@ -51,7 +63,9 @@ static uint64_t look_up(struct world *w, struct job *j)
 	}
 	for (size_t i = 0; i < v->count; i++) {
 		struct verdict_machine *m = &v->machines[i];
-		m->is_named_in_turn = answers && is_named_in_turn(w, j, j->real[i]);
+		m->is_ignored = j->real[i]->is_ignored;
+		if (answers)
+			verdict_note_shutdown(m, shutdown_of(w, j, j->real[i]), RECORD_TTL_S);
 		if (answers)
 			verdict_note_lookup(m, is_named(w, j->real[i]),
 				(uint32_t)((j->real[i]->named_ms - w->now_ms) / 1000));
@@ -115,6 +129,8 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 	struct machine *real = j->real[r->index];
 	struct channel_state body = j->body;
 
+	if (r->has_turn)
+		user_sees_turn(real, j);
 	r->arrives_ms = NEVER;
 	r->is_answered = r->is_answered && job_reaches(w, j, real);
 	if (!job_reaches(w, j, real))
@@ -132,6 +148,8 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 	verdict_note_answer(m, real->power == REPLACED ? NULL : &real->status);
 	m->record = *channel_state_goal(&real->held);
 	j->has_heard[real - w->machines] = true;
+	if (!real->status.is_gone)
+		j->has_heard_hook[real - w->machines] = real->status.command == COMMAND_RUNNING;
 	if (j->state == JOB_LISTENS && letter_of(real->current) == OLDEST &&
 		real->status.current == real->current.sequence)
 		j->has_heard_rollback = true;
@@ -173,6 +191,7 @@ static void sign(struct world *w, struct job *j, struct channel_state next)
 	world_trace(w, "publisher %zu signs %u%c, previous %c%s", (size_t)(j - w->jobs),
 		r->sequence, r->list[0], r->previous[0] ? r->previous[0] : '-',
 		r->is_staged ? ", staged" : "");
+	user_sees_record(w, j, r);
 	history_add(&w->history, r);
 	channel_state_merge(&j->view.state, &next, NULL);
 	channel_state_merge(&j->held, &j->view.state, NULL);
@@ -213,9 +232,16 @@ static bool choose_list(struct world *w, struct job *j, struct plan_request *req
 	return true;
 }
 
+static void note_begin(struct world *w, struct job *j, const struct record *own)
+{
+	j->has_begun = true;
+	j->leads_back = own->list[0] == own->previous[0];
+	w->last_begun = j;
+}
+
 static void begin(struct world *w, struct job *j)
 {
-	struct plan_request request = {.in_batches = w->batch != 0};
+	struct plan_request request = {.in_batches = j->options.batch != 0};
 
 	/* It knows no release, or cannot ask the directory. */
 	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup ||
@@ -228,8 +254,9 @@ static void begin(struct world *w, struct job *j)
 	request.id = plan_make_id(rng_u64(&w->rng));
 	if (j->has_old_id)
 		request.id.b[0] = 0;
-	j->lead = (struct lead){request.id, w->wait_ms,
-		.batch = {w->batch, w->is_percent, j->stops, .stop_after = w->stop_after}};
+	j->lead = (struct lead){request.id, j->options.wait_ms,
+		.batch = {j->options.batch, j->options.is_percent, j->stops,
+			.stop_after = w->stop_after}};
 	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);
 	j->was_refused = j->stops &&
 	                 plan_check_hold(&j->view, &plan, w->stop_after) != PLAN_ALLOWED;
@@ -240,6 +267,7 @@ static void begin(struct world *w, struct job *j)
 	}
 	lead_begin(&j->lead, &j->view, &plan);
 	j->state = JOB_LEADS;
+	note_begin(w, j, &plan.record);
 	oracle_job_begins(w, j);
 	oracle_mishap_job_begins(w, j);
 	if (plan.step != PLAN_NOTHING)
@@ -261,15 +289,6 @@ static size_t count_turns(const struct job *j)
 	return count;
 }
 
-/* A rollout cannot finish without a machine that has happened to shut down in its turn. */
-static void note_long_shutdowns(struct world *w, const struct job *j)
-{
-	for (size_t i = 0; w->fault_count > 0 && !w->ignores_unreachable && i < j->view.count; i++)
-		if (j->machines[i].past.owes_turn && j->real[i]->power == SHUT_DOWN &&
-			j->real[i]->wake_ms > j->real[i]->down_ms + w->wait_ms / 2)
-			w->is_calm = false;
-}
-
 static void decide(struct world *w, struct job *j)
 {
 	size_t turns = count_turns(j);
@@ -282,12 +301,14 @@ static void decide(struct world *w, struct job *j)
 		oracle_notes_refusal(w, j);
 	if (step == LEAD_POLL && count_turns(j) > turns)
 		oracle_gives_turns(w, j);
-	note_long_shutdowns(w, j);
+
 	if (step == LEAD_END) {
 		world_trace(w, "publisher %zu ends (%d, cause %d, hold %d)", (size_t)(j - w->jobs),
 			j->lead.end, j->lead.cause, j->lead.batch.hold);
 		j->has_concluded = true;
-		oracle_job_ends(w, j);
+		enum lead_outcome outcome = lead_outcome(&j->lead, &j->view);
+		user_sees_end(w, j, outcome);
+		oracle_job_ends(w, j, outcome);
 		oracle_mishap_job_ends(w, j);
 		end(w, j);
 	} else if (step != LEAD_POLL) {
@@ -313,6 +334,8 @@ void job_tick(struct world *w, struct job *j)
 	}
 	if (j->state == JOB_UNBORN) {
 		j->state = JOB_LISTENS;
+		j->options = (struct options){
+			w->batch, w->wait_ms, w->expected, w->is_percent, w->ignores_unreachable};
 		j->view = (struct fleet_view){w->gossip,
 			{NULL, w->expected, w->ignores_unreachable, .channel_age_s = 86400},
 			.machines = j->machines};

@@ -7,7 +7,7 @@
     tests/batches/run.py planted        each fault of planted.py must be found
     tests/batches/run.py losses         what lost requests cost 1,000 machines, in virtual time
 
-Several of these may be given.
+Several of these may be given. With WORLD=N in the environment, only that world of main.c runs.
 """
 import concurrent.futures
 import os

@@ -8,8 +8,14 @@
  * Only a machine that has all files gets a turn, so a slow download does not delay the other
  * machines. The exception is a machine whose command is already failing: it goes first, and the
  * others wait for it. A machine that is down, whose command still runs for another release, or
- * that still downloads the ordinary release, takes up a place in the batch. A machine that shuts
- * down in its turn of a rollout holds up all turns until it is back.
+ * that still downloads the ordinary release, takes up a place in the batch.
+ *
+ * A machine that shuts down in its turn, or with an unfinished command, is away until its follower
+ * runs again, but at most for half of --wait. It keeps
+ * its place in the batch and in the verdict: for any publisher, in either direction, and in spite
+ * of --ignore unreachable. After that it counts only against the files of that turn, whose rollout
+ * cannot finish. A way back, or a rollout with --ignore unreachable, passes over such machines
+ * until more than one batch is lost.
  *
  * Before it gives out turns, the publisher asks all machines again. No machine gets a turn while
  * something would keep the rollout from finishing, or while this publisher may be cut off from the
@@ -21,7 +27,7 @@
  *                                   rollout           revert              rollback
  *     a canary goes first           yes               no                  yes
  *     machines needed of --expect   all               none                most, or all but one
- *     a machine that is gone        is awaited        is passed over      is awaited in its turn
+ *     a machine that is silent      is awaited        is passed over      is awaited in its turn
  *     a failed command's next try   is not awaited    is, if it is fit    is awaited
  *     a failed download             holds all turns   holds no other      holds no other
  *     a follower that refuses       is a failure      is passed over      is passed over
@@ -99,7 +105,7 @@ struct batch_tally {
 	size_t by_turn[TURN_KINDS];  /* the machines that count, unless they go last or refuse */
 	size_t checking[TURN_KINDS]; /* those in by_turn that have a command */
 	size_t broken; /* they need a turn or are in it; their command failed before it */
-	size_t busy;   /* outside a turn, they run a command, catch up, or are down */
+	size_t busy;   /* outside a turn, they run a command, catch up, or are down or away */
 	/* They have switched back in their turn of a revert, but their command fails and is not
 	 * expected to recover. */
 	size_t back_failing;
@@ -188,9 +194,9 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 void batch_give_turns(struct batch *b, struct fleet_view *v);
 
-/* Lets a machine count if the directory says that it has shut down in its turn. It may have had
- * that turn from another publisher, before this one began. */
-void batch_recall_turn(struct verdict_machine *m);
+/* Sets is_away. Call it for each machine after each round. reboot_ms: half of --wait. The machine
+ * may have had its turn before this publisher began, and the directory then tells of it. */
+void batch_note_absence(struct verdict_machine *m, uint64_t reboot_ms, uint64_t now_ms);
 
 /* Whether a rollout waits only for machines that have joined since it began. */
 bool batch_awaits_only_joiners(const struct batch *b);

@@ -63,11 +63,18 @@ static bool may_skip(const struct moment *at, const struct verdict_machine *m, b
 	return !asks_all && is_in_batches(l) && is_idle(m);
 }
 
+/* After its batches, --abort does not vouch for a machine that the aborted files may keep down. */
+static uint32_t suspect_files(const struct lead *l)
+{
+	return is_in_batches(l) ? record_files_tag(&l->own) : l->plan.request.aborted_tag;
+}
+
 static void plan_round(const struct moment *at, uint64_t poll_ms, bool asks_all)
 {
 	struct lead *l = at->lead;
 	struct fleet_view *v = at->view;
 
+	v->files_tag = suspect_files(l);
 	l->poll_ms = poll_ms;
 	l->paid_ms = later(l->paid_ms, poll_ms);
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
@@ -346,7 +353,7 @@ static bool is_stuck(const struct fleet_view *v, const struct verdict_machine *m
 	enum verdict_state state = batch_state(&v->question, m);
 
 	if (state != VERDICT_AT_WORK)
-		return state == VERDICT_SILENT || state == VERDICT_STOPPED;
+		return !m->is_away && (state == VERDICT_SILENT || state == VERDICT_STOPPED);
 	if (m->status.refuses)
 		return true;
 	return m->status.report.state == REPORT_FAILED && !batch_may_recover(&v->state, m);
@@ -408,6 +415,8 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	l->own = plan->record;
 	l->pause_ms = PAUSE_MIN_MS;
 	l->phase = LEAD_VERDICT;
+	v->has_turns = l->batch.number != 0 || plan->request.aborted != 0;
+	v->files_tag = suspect_files(l);
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		m->is_skipped = !plan->record.is_staged && is_presumed_dead(v, m);
 	if (!plan->record.is_staged)
@@ -417,6 +426,7 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	if (channel_state_is_staged(&v->state) && !plan->is_new)
 		l->batch.inherited_s = v->state.staged.time_s;
 	l->phase = plan->step == PLAN_STAGE_REVERT ? LEAD_REVERTING : LEAD_FORWARD;
+	v->files_tag = suspect_files(l);
 	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence
 	                                                    : plan->former.sequence;
 	batch_begin(&l->batch, v, &plan->record, l->phase == LEAD_REVERTING);
@@ -427,8 +437,8 @@ static void observe(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	for (size_t i = 0; l->plan.request.aborted != 0 && i < at->view->count; i++)
-		batch_recall_turn(&at->view->machines[i]);
+	for (size_t i = 0; at->view->has_turns && i < at->view->count; i++)
+		batch_note_absence(&at->view->machines[i], l->wait_ms / 2, at->now_ms);
 	if (l->phase == LEAD_VERDICT || l->phase == LEAD_RETURNING)
 		return;
 	if (l->own.is_staged && !channel_state_is_staged(&at->view->state)) {

@@ -22,7 +22,10 @@ bool lead_is_returning(
 
 	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
 		return false;
-	if (is_unaccounted(l, state, m))
+	if (is_unaccounted(l, state, m) || m->is_away)
+		return true;
+	/* A command that runs where the release has worked before is that of a way back. */
+	if (m->status.command == COMMAND_RUNNING && m->status.worked != 0)
 		return true;
 	return m->past.has_switched || batch_is_down(&v->state, m);
 }

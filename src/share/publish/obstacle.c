@@ -26,13 +26,14 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 	const char *words, const char *cure)
 {
 	const struct machine_name name = machine_name(&m->at);
+	bool is_unreachable = (m->is_silent && !m->is_leaving) || verdict_is_replaced(m);
 	bool has_reason = !m->is_silent && m->status.report.reason[0] &&
 	                  (m->status.is_failing || m->status.report.state <= REPORT_INTERRUPTED);
 	struct obstacle o = obstacle("", "%s %s%s%s", name.text, words, has_reason ? ": " : "",
 		has_reason ? m->status.report.reason : "");
 
 	snprintf(o.cure, sizeof(o.cure), "%s, or leave that machine out with --ignore %s%s", cure,
-		m->is_silent || verdict_is_replaced(m) ? "unreachable" : name.text,
+		is_unreachable && !m->is_away ? "unreachable" : name.text,
 		v->question.expected > 1 ? " and a lower --expect" : "");
 	return o;
 }
@@ -53,7 +54,7 @@ struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct ver
 	switch (m->trouble) {
 	case TROUBLE_SILENT:
 	case TROUBLE_LEAVING:
-		if (m->is_leaving && m->past.owes_turn)
+		if (m->is_away || (m->is_leaving && m->past.owes_turn))
 			return of_machine(v, m, "is not back from a shutdown in its turn",
 				"wait for it, or find out what keeps it down");
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");

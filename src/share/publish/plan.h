@@ -29,9 +29,10 @@
 struct plan_request {
 	uint8_t list[32];
 	bool is_rollback, in_batches;
-	struct ip id;     /* of this run, from plan_make_id() */
-	bool keeps_hold;  /* for --continue: a time-out before any turn does not revert */
-	uint32_t aborted; /* the number of the release that --abort names; or 0 */
+	struct ip id;         /* of this run, from plan_make_id() */
+	bool keeps_hold;      /* for --continue: a time-out before any turn does not revert */
+	uint32_t aborted;     /* the number of the release that --abort names; or 0 */
+	uint32_t aborted_tag; /* its record_files_tag(); or 0 */
 };
 
 enum plan_step {

@@ -42,6 +42,7 @@ static enum plan_refusal take_named(const struct fleet_view *v, const struct his
 	memcpy(out->list, aborts ? last->previous : last->list, sizeof(out->list));
 	out->is_rollback = aborts || record_is_rollback(last);
 	out->aborted = aborts ? r->sequence : 0;
+	out->aborted_tag = aborts ? record_files_tag(r) : 0;
 	out->keeps_hold = !out->is_rollback;
 	if (last == h->records)
 		return aborts ? check_abort(v, last) : PLAN_ALLOWED;

@@ -7,8 +7,9 @@ import time
 
 import lab
 from batches import BatchTest
-from channels import FOLLOWER, HOLDER, Node
+from channels import FOLLOWER, HOLDER, Node, write
 
+IN_TURN = 5
 AWAY = "is not back from a shutdown in its turn"
 
 
@@ -34,53 +35,87 @@ class Comings(BatchTest):
 
 
 class Shutdowns(Comings):
+    def leaves_in_turn(self, nodes, sequence, publisher):
+        """Shuts down the machine whose command is held. Returns it, and the other machines."""
+        node = self.in_turn(nodes, sequence)
+        self.shut_down(node)
+        self.hold(sequence).unlink()
+        self.reads(publisher, f"{node.ip}: unreachable")
+        return node, [other for other in nodes if other is not node]
+
     def canary_leaves(self, *options, **place):
         """Returns the publisher, the canary that has shut down, and the other machines."""
         nodes = self.begin([self.follow(Node(self, **place)) for _ in range(3)])
         self.hold(2).touch()
         publisher = self.stage(self.second, *options)
-        canary = self.in_turn(nodes, 2)
-        self.shut_down(canary)
-        self.hold(2).unlink()
-        self.reads(publisher, f"{canary.ip}: unreachable")
-        return publisher, canary, [node for node in nodes if node is not canary]
+        return publisher, *self.leaves_in_turn(nodes, 2, publisher)
 
-    def waits_for_canary(self, **place):
-        publisher, canary, others = self.canary_leaves(**place)
-        self.reads(publisher, AWAY)
-        self.assertEqual(self.started(2), {canary.ip})
-        self.follow(canary.serve())
+    def comes_back(self, publisher, node, others, files):
+        """The short announcement ends first, as in a reboot of more than 20 seconds."""
+        before = self.rows()
+        self.expire(node)
+        self.goes_on(others[0])
+        self.assertEqual((self.rows(), publisher.poll()), (before, None))
+        self.follow(node.serve())
         self.ends(publisher)
-        self.have([canary, *others], self.second)
+        self.have([node, *others], files)
         self.assertEqual(self.most_down(), 1)
 
     def test_the_batches_wait_for_a_machine_that_reboots_in_its_turn(self):
-        self.waits_for_canary()
+        self.comes_back(*self.canary_leaves("--ignore", "unreachable"), self.second)
 
-    def test_also_if_it_has_the_last_release(self):
-        self.waits_for_canary(program=lab.released() / "dht")
+    def reboots_on_the_way_back(self, *command, **place):
+        nodes = self.begin([self.follow(Node(self, **place)) for _ in range(3)])
+        self.stop_after(3, self.second)
+        if "--rollback" in command:
+            self.origin.publish("--continue", 2, "--batch", 1, *self.WAIT)
+        self.log.write_text("")
+        self.hold(3).touch()
+        publisher = self.origin.sign(*command, "--batch", 1, *self.WAIT)
+        self.comes_back(publisher, *self.leaves_in_turn(nodes, 3, publisher), self.first)
 
-    def test_later_jobs_wait_for_it_too_unless_they_ignore_it(self):
+    def test_so_does_a_rollback(self):
+        self.reboots_on_the_way_back("--rollback")
+
+    def test_so_does_an_abort_also_if_the_machine_has_the_last_release(self):
+        self.reboots_on_the_way_back("--abort", 2, program=lab.released() / "dht")
+
+    def test_so_does_a_later_job_with_other_files_and_it_says_for_whom(self):
+        first, canary, others = self.canary_leaves()
+        first.kill()
+        publisher = self.stage({"a": b"3"})
+        self.reads(publisher, f"if it is gone for good, --ignore {canary.ip} ends the wait")
+        self.comes_back(publisher, canary, others, {"a": b"3"})
+
+    def canary_is_gone(self):
         publisher, canary, others = self.canary_leaves()
         publisher.kill()
         self.expire(canary)
-        for _ in range(2):
-            job = Node(self).publish("--batch", 1, "--wait", "1s", files=self.second, status=7)
-            self.assertEqual((job["outcome"], self.rows()), ("split", [[canary.ip, "2", "start"]]))
-        result = self.origin.publish("--batch", 1, *self.WAIT, "--ignore", "unreachable",
-                                     files=self.second)
-        self.assertEqual([row["ip"] for row in result["ignored"]], [canary.ip])
+        return canary, others
+
+    def test_its_address_ends_the_wait(self):
+        canary, others = self.canary_is_gone()
+        self.origin.publish("--batch", 1, "--wait", "1h", "--ignore", canary.ip, files=self.second)
         self.have(others, self.second)
-        self.origin.publish("--batch", 1, *self.WAIT, files={"a": b"3"})
+
+    def test_after_half_of_the_wait_it_counts_only_against_its_files(self):
+        canary, others = self.canary_is_gone()
+        for _ in range(2):
+            write(self.origin.source, self.second)
+            said = self.ends(self.origin.sign(self.origin.source, "--batch", 1, "--wait", "1s"), 7)
+            self.assertIn(f"{canary.ip} {AWAY}", said)
+            self.assertIn(f"--ignore {canary.ip}", said)
+            self.assertEqual(self.rows(), [[canary.ip, "2", "start"]])
+        self.announce("put", canary, IN_TURN, "--ttl", "10m")  # as 20 minutes after the shutdown
+        self.origin.publish("--batch", 1, "--wait", "39m", files={"a": b"3"})
+        self.have(others, {"a": b"3"})
 
     def test_an_abort_does_not_vouch_for_it(self):
-        publisher, canary, _ = self.canary_leaves()
-        publisher.kill()
-        self.expire(canary)
+        canary, _ = self.canary_is_gone()
         for _ in range(2):
             job = Node(self).publish("--abort", 2, "--wait", "1s", status=7)
             self.assertEqual(job["outcome"], "split")
-        self.origin.publish("--abort", 2, *self.WAIT, "--ignore", "unreachable")
+        self.origin.publish("--abort", 2, *self.WAIT, "--ignore", canary.ip)
         self.follow(canary.serve())
         self.origin.publish("--abort", 2, *self.WAIT)
         self.have([canary], self.first)

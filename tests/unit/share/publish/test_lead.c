@@ -563,17 +563,28 @@ static void only_a_job_that_goes_on_with_a_staged_release_inherits_its_time(void
 	assert_int_equal(inherited_s(1, false), 0);
 }
 
-static void only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn(void **)
+static void a_machine_that_is_away_delays_a_verdict_only_with_batches_or_abort(void **)
 {
-	for (uint32_t aborted = 0; aborted < 2; aborted++) {
-		begin(0);
-		lead.plan.request.aborted = aborted;
-		hear("cU");
-		bed.machines[1].is_named_in_turn = bed.machines[1].is_silent = true;
-		bed.machines[1].is_named = false;
-		(void)lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S);
-		assert_int_equal(bed.machines[1].past.owes_turn, aborted);
+	for (int job = 0; job < 3; job++) {
+		const struct plan plan = {
+			.record = ordinary(4, 'a', 'z'), .request.aborted = job == 2};
+		bed_init();
+		bed.view.question.ignores_unreachable = true;
+		lead = (struct lead){.wait_ms = WAIT_MS, .batch.number = job == 1};
+		lead_begin(&lead, &bed.view, &plan);
+		assert_int_equal(ending("cw"), LEAD_DONE);
+		assert_in_range(bed.now_ms - lead.began_ms, job ? WAIT_MS / 2 : 0,
+			job ? WAIT_MS / 2 + 1200 : 0);
 	}
+}
+
+static void the_suspect_files_are_those_of_the_batches_and_then_those_of_an_abort(void **)
+{
+	begin(1);
+	lead.plan.request.aborted_tag = 77;
+	assert_int_equal(bed.view.files_tag, record_files_tag(&lead.own));
+	assert_int_equal(outcome("c"), LEAD_PROMOTE);
+	assert_int_equal(bed.view.files_tag, 77);
 }
 
 UNIT_MAIN()
@@ -622,13 +633,15 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_silent_follower_gets_a_last_call),
 		cmocka_unit_test(a_release_is_finished_without_a_joiner_that_still_downloads),
 		cmocka_unit_test(a_joiner_that_has_the_files_in_time_still_gets_its_turn),
-		cmocka_unit_test(more_than_a_batch_of_slow_joiners_leaves_the_release_unfinished),
-		cmocka_unit_test(overtime_lets_its_last_turn_end_and_gives_no_other),
 		cmocka_unit_test(a_joiner_that_fails_or_hangs_has_the_release_reverted),
 		cmocka_unit_test(a_hold_is_not_reverted_for_a_joiner),
 		cmocka_unit_test(only_a_job_that_goes_on_with_a_staged_release_inherits_its_time),
 		cmocka_unit_test(
-			only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn),
+			a_machine_that_is_away_delays_a_verdict_only_with_batches_or_abort),
+		cmocka_unit_test(
+			the_suspect_files_are_those_of_the_batches_and_then_those_of_an_abort),
+		cmocka_unit_test(more_than_a_batch_of_slow_joiners_leaves_the_release_unfinished),
+		cmocka_unit_test(overtime_lets_its_last_turn_end_and_gives_no_other),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

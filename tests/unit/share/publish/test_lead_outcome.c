@@ -26,6 +26,18 @@ static void a_release_is_reverted_only_when_the_machines_work_again(void **)
 	assert_string_equal(bed_marks(is_awaited), "-x");
 }
 
+static void a_machine_that_reboots_on_its_way_back_is_awaited(void **)
+{
+	assert_int_equal(time_to_return("cK", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_int_equal(time_to_return("Wc", OUTCOME_SPLIT) / 1000, WAIT_MS / 2000);
+	assert_int_equal(time_to_return("cw", OUTCOME_REVERTED) / 1000, WAIT_MS / 2000);
+	begin(1);
+	bed.has_never_worked[1] = true; /* it is new */
+	assert_int_equal(outcome("xr"), LEAD_REVERT);
+	assert_int_equal(ending("cK"), LEAD_REVERTED);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
+}
+
 static void machines_that_cannot_return_by_themselves_are_not_awaited(void **)
 {
 	assert_int_equal(time_to_return("sc", OUTCOME_SPLIT), 0);
@@ -282,6 +294,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_release_is_reverted_only_when_the_machines_work_again),
+		cmocka_unit_test(a_machine_that_reboots_on_its_way_back_is_awaited),
 		cmocka_unit_test(machines_that_cannot_return_by_themselves_are_not_awaited),
 		cmocka_unit_test(no_command_is_awaited_before_the_revert_is_signed),
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),

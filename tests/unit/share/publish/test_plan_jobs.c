@@ -43,9 +43,10 @@ static void an_unfinished_release_is_continued_or_aborted(void **)
 {
 	begin();
 	leads_to(continuing(5), 'b', false);
-	assert_int_equal(request.aborted, 0);
+	assert_int_equal(request.aborted + request.aborted_tag, 0);
 	leads_to(aborting(5), 'a', true);
 	assert_int_equal(request.aborted, 5);
+	assert_int_equal(request.aborted_tag, (uint32_t)'b' << 24);
 	assert_int_equal(continuing(4), PLAN_REPLACED);
 	assert_int_equal(continuing(6), PLAN_UNKNOWN);
 	add(staged(6, 'b', 'a'), "");

@@ -7,17 +7,21 @@
 #include "bed.h"
 
 static struct batch batch;
+static uint64_t reboot_ms; /* half of --wait */
 
 static inline void begin(uint32_t size)
 {
 	bed_init();
 	bed_spread(staged(5, 'b', 'a'));
 	batch = (struct batch){size, .former = 4};
+	reboot_ms = 0;
 }
 
 static inline const struct batch *after(const char *letters)
 {
 	hear(letters);
+	for (size_t i = 0; i < bed.view.count; i++)
+		batch_note_absence(&bed.machines[i], reboot_ms, bed.now_ms);
 	batch_observe(&batch, &bed.view, bed.now_ms);
 	return &batch;
 }
