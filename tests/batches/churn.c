@@ -32,6 +32,7 @@ struct world *world_of_churn(uint64_t seed)
 
 	c->jobs = world_between(w, 2, JOBS_MAX);
 	c->hook_reboots = one_in(w, 2);
+	c->tells_power_off = one_in(w, 2);
 	c->reboot_ms = world_between(w, 5000, REBOOT_MAX_MS);
 	c->start_ms = one_in(w, 3) ? world_between(w, 1000, 20000) : 0;
 	c->next_list = RELEASE;
@@ -168,6 +169,9 @@ static void remove_machine(struct world *w, struct machine *m, enum power how)
 {
 	world_trace(w, "machine %zu is removed", (size_t)(m - w->machines));
 	m->is_removed = true;
+	/* A release that keeps its machine from booting has rebooted it. */
+	m->powers_off = w->churn.tells_power_off && how == SHUT_DOWN &&
+	                (!m->killed_by || one_in(w, 4));
 	machine_halt(w, m, how, FOR_GOOD_MS);
 }
 

@@ -169,7 +169,8 @@ void user_sees_halt(struct world *w, struct machine *m)
 	bool has_it = letter_of(m->current) == m->held.staged.list[0];
 	bool is_done = has_it && !m->owes_command && m->serving_ms + NOTICE_MS <= w->now_ms;
 
-	m->is_rebooting = m->power == SHUT_DOWN;
+	/* Only a follower that runs a hook may ask systemd, because the others have a sandbox. */
+	m->is_rebooting = m->power == SHUT_DOWN && !(m->powers_off && m->owes_command);
 	m->left_in_hook = m->owes_command ? letter_of(m->current) : 0;
 	/* UNKNOWABLE: whether it has switched or succeeded between the last round and its end. */
 	if (channel_state_has_turn(&m->held, &m->at) && !is_done)

@@ -272,6 +272,7 @@ FAULTS = [Fault(*row) for row in (
      "stops the way back", 1),
     ("waits for it in spite of --ignore unreachable", TALLY, "|| stays_away(m);", ";", NOT_THERE,
      23),
+    ("waits for a machine that has powered off", TALLY, "&& !is_off", "", "known to be gone", 1),
     # New machines.
     ("reverts a release for new machines", LEAD, "(!batch_awaits_only_joiners(&l->batch))",
      "(!l->batch.stops || !batch_awaits_only_joiners(&l->batch))", REVERTED, 1),

@@ -42,7 +42,8 @@ static struct shutdown_ttls shutdown_of(
 	if (!j->view.has_turns || w->hides_honest)
 		return (struct shutdown_ttls){};
 	return (struct shutdown_ttls){.turn_s = ttl_of(w, m->in_turn_ms),
-		.files_s = list ? ttl_of(w, m->turn_files_ms[list - 'a']) : 0};
+		.files_s = list ? ttl_of(w, m->turn_files_ms[list - 'a']) : 0,
+		.off_s = ttl_of(w, m->off_ms)};
 }
 
 /* Returns the time that it takes. */

@@ -36,7 +36,7 @@ static json_t *follower_json(const struct follower_status *f)
 
 	hex_encode(f->list, sizeof(f->list), list);
 	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, "
-			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
 		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
@@ -46,7 +46,7 @@ static json_t *follower_json(const struct follower_status *f)
 		"refuses", flag_json(f->refuses), "refusedRecord", number_json(f->refused.record),
 		"refusedTrial", number_json(f->refused.staged), "leftAlone",
 		flag_json(f->is_left_alone), "recordUnixSeconds", number_json(f->record_s),
-		"publicBytes", number_json(f->public_len));
+		"publicBytes", number_json(f->public_len), "powersOff", flag_json(f->powers_off));
 }
 
 static json_t *record_json(const struct record *r)
@@ -170,6 +170,7 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.refused = message_read_refusals(value),
 		.is_left_alone = json_is_true(json_object_get(value, "leftAlone")),
 		.public_len = (uint16_t)json_integer_value(json_object_get(value, "publicBytes")),
+		.powers_off = json_is_true(json_object_get(value, "powersOff")),
 		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);

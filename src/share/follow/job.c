@@ -171,21 +171,37 @@ void job_stop(struct job *j, int grace_ms)
 	job_finish(j, &(struct fault){});
 }
 
+/* Runs systemctl, and returns whether the start of its output has this text. */
+static bool systemd_says(const char *const *argv, const char *text)
+{
+	int answer = memfd_create("answer", MFD_CLOEXEC);
+	char start[80] = "";
+
+	if (answer < 0)
+		return false;
+	(void)child_run((char *const *)argv, answer, answer, -1, ASK_MS);
+	bool has_text = pread(answer, start, sizeof(start) - 1, 0) > 0 && strstr(start, text);
+	close(answer);
+	return has_text;
+}
+
 void job_outlast_shutdown(void)
 {
 	static const char *const argv[] = {"systemctl", "is-system-running", NULL};
-	int answer = memfd_create("state", MFD_CLOEXEC);
-	char state[16] = "";
 	sigset_t stop;
 
-	if (answer < 0)
-		return;
-	(void)child_run((char *const *)argv, answer, answer, -1, ASK_MS);
 	sigemptyset(&stop);
 	sigaddset(&stop, SIGTERM);
-	if (pread(answer, state, sizeof(state) - 1, 0) > 0 && strcmp(state, "stopping\n") == 0)
+	if (systemd_says(argv, "stopping\n"))
 		(void)sigtimedwait(&stop, NULL, &(struct timespec){.tv_sec = SHUTDOWN_S});
-	close(answer);
+}
+
+bool job_sees_power_off(void)
+{
+	static const char *const argv[] = {
+		"systemctl", "list-jobs", "--no-legend", "poweroff.target", "halt.target", NULL};
+
+	return systemd_says(argv, " start ");
 }
 
 void job_reap_orphans(const struct job *const *jobs, size_t count)

@@ -80,6 +80,9 @@ void job_reap_orphans(const struct job *const *jobs, size_t count);
  * a shutdown, so such a failure is not the release's fault. */
 void job_outlast_shutdown(void);
 
+/* Whether systemd is shutting the machine down, and will not boot it again. */
+bool job_sees_power_off(void);
+
 /* Call it in a job. If the follower then ends before the job does, the programs that the job has
  * started are killed too. */
 void job_guard_session(void);

@@ -11,7 +11,7 @@
  * that still downloads the ordinary release, takes up a place in the batch.
  *
  * A machine that shuts down in its turn, or with an unfinished command, is away until its follower
- * runs again, but at most for half of --wait. It keeps
+ * runs again, but at most for half of --wait, and not if it has said that it powers off. It keeps
  * its place in the batch and in the verdict: for any publisher, in either direction, and in spite
  * of --ignore unreachable. After that it counts only against the files of that turn, whose rollout
  * cannot finish. A way back, or a rollout with --ignore unreachable, passes over such machines

@@ -17,17 +17,21 @@ class BatchTest(ChannelsTest):
     It also fails for a release that has a file `bad`, a file named after the machine, or a file
     `bad-3` if this is the third start for that release.
 
-    A stand-in for systemctl prints the file `system`, and leaves the file `asked`."""
+    A stand-in for systemctl prints the file `system`, and leaves the file `asked`. It lists a job
+    for poweroff.target while there is a file `off`."""
 
     def setUp(self):
         super().setUp()
         self.log, self.system = self.folder / "log", self.folder / "system"
-        self.asked = self.folder / "asked"
+        self.asked, self.off = self.folder / "asked", self.folder / "off"
         self.first, self.second = {"a": b"1"}, {"a": b"2"}
         self.log.touch()
         self.system.write_text("degraded\n")
         write(self.folder / "bin", {"systemctl": f"""#!/bin/sh
             test "$*" = is-system-running && cat {self.system}
+            case "$*" in "list-jobs "*poweroff.target*)
+                test -e {self.off} && echo "7 poweroff.target start waiting"; exit 0
+            esac
             touch {self.asked}; exit 1""".encode()})
         (self.folder / "bin/systemctl").chmod(0o755)
         self.bed.variables["PATH"] = f"{self.folder}/bin:{os.environ['PATH']}"

@@ -98,6 +98,12 @@ class Shutdowns(Comings):
         self.origin.publish("--batch", 1, "--wait", "1h", "--ignore", canary.ip, files=self.second)
         self.have(others, self.second)
 
+    def test_a_machine_that_powers_off_is_not_awaited(self):
+        self.off.touch()
+        _, others = self.canary_is_gone()
+        self.origin.publish("--batch", 1, "--wait", "1h", files={"a": b"3"})
+        self.have(others, {"a": b"3"})
+
     def test_after_half_of_the_wait_it_counts_only_against_its_files(self):
         canary, others = self.canary_is_gone()
         for _ in range(2):
