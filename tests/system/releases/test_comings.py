@@ -162,7 +162,8 @@ class NewMachines(Comings):
             self.hold(sequence).touch()
         publisher = self.stage(self.second)
         self.in_turn([first], 2)
-        new = [self.follow(Node(self)) for _ in range(2)]
+        for _ in range(2):
+            self.follow(Node(self))
         lab.wait_for(lambda: len(self.started(1)) == 2, "both install release 1")
         self.hold(2).unlink()
         self.row(first, state="complete")
