@@ -18,6 +18,6 @@ FROM scratch
 COPY --from=build /image /
 USER 8470:8470
 VOLUME /var/lib/dht
-EXPOSE 8470/udp 8471/udp 8472/udp 8480/tcp
+EXPOSE 8469/udp 8470/udp 8471/udp 8480/tcp
 ENTRYPOINT ["/usr/bin/dhtd"]
 HEALTHCHECK --interval=10s --timeout=3s --start-period=30s CMD ["/usr/bin/dhtctl", "wait", "-t", "1s"]

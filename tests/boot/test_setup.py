@@ -175,7 +175,7 @@ class Setup(Machines):
             shell.type("umask 077")
             status, printed = shell.type(command.text)
         self.assertEqual(status, 0, printed)
-        self.assertIn(f"{NETWORK} in at 8470-8472/udp and 8480/tcp", printed)
+        self.assertIn(f"{NETWORK} in at 8469-8471/udp and 8480/tcp", printed)
         self.assertIn("secret", printed)
         Setup.join = join_command(printed)
         Setup.token = self.join.split()[1]
@@ -198,13 +198,13 @@ class Setup(Machines):
         self.fails(self.second, 2, "no token on standard input", "join")
 
     def test_05_closed_ports(self):
-        self.close(self.first, "udp dport 8471-8472")
-        self.fails(self.second, 6, "192.0.2.11:8471 does not answer.*8470-8472/udp and 8480/tcp",
+        self.close(self.first, "udp dport { 8469, 8471 }")
+        self.fails(self.second, 6, "192.0.2.11:8471 does not answer.*8469-8471/udp and 8480/tcp",
                    "join", self.token, "--share", "/srv/models", "-t", "2s", same=state)
 
     def test_06_one_closed_port(self):
         """The servers may meet all the same. The first must not go on waiting for the second."""
-        for port in (8472, 8471):
+        for port in (8469, 8471):
             with self.subTest(port):
                 self.close(self.first, f"udp dport {port}")
                 self.fails(self.second, 6, "firewall", "join", self.token, "-t", "16s", same=state)
@@ -212,7 +212,7 @@ class Setup(Machines):
                 self.is_cluster(self.first)
 
     def test_07_interrupted(self):
-        self.close(self.first, "udp dport 8471-8472")
+        self.close(self.first, "udp dport { 8469, 8471 }")
         self.second.type("systemctl", "disable", "--now", "dht")
         before = state(self.second)
         with terminal.Terminal(self.second.system) as shell:
@@ -227,7 +227,7 @@ class Setup(Machines):
 
     def test_08_killed_and_run_again(self):
         """The second run also starts what the first one did not get to."""
-        self.close(self.first, "udp dport 8471-8472")
+        self.close(self.first, "udp dport { 8469, 8471 }")
         with terminal.Terminal(self.second.system) as shell:
             shell.press(f"{self.join} -t 1h &\n")
             shell.wait_for(WAITING)
@@ -268,7 +268,7 @@ class Setup(Machines):
                          [f"{CLIENT_INI}:2: server has no effect: it is overridden by {CLIENT}:4"])
         host.type("dht", "put", "0b", "--ip", "192.0.2.7")
         self.fails(host, 78, "key of another cluster.*--force", "join", self.token)
-        self.close(self.first, "udp dport 8471-8472")
+        self.close(self.first, "udp dport { 8469, 8471 }")
         self.fails(host, 6, "does not answer", "join", self.token, "--force", "-t", "1s",
                    same=state)
         self.doCleanups()

@@ -27,7 +27,7 @@
 
 #define NOWHERE     "/proc/none/hidden" /* not even root can make it */
 #define PASS_SOCKET "\0dht-share/1/pass"
-#define FIRST_PORT  8470
+#define FIRST_PORT  8469
 #define LAST_PORT   8481
 #define PORT_SHIFT  20000
 #define RULES_MAX   32

@@ -25,6 +25,8 @@ import tree
 HEADER = "src/client/dht.h"
 PAGE = "doc/stability.md"
 NEWS = "NEWS"
+# doc/stability.md does not promise the defaults of these settings.
+FREE_DEFAULTS = ("listen.ports.keepalive",)
 
 
 # ---- The lines of one build ----
@@ -105,6 +107,8 @@ def settings():
         for item in (tree.SRC / "man" / page).read_text().split("\n.It Ic ")[1:]:
             name = f"{item.split()[0]} in {page}"
             yield name
+            if item.split()[0] in FREE_DEFAULTS:
+                continue
             yield from (f"{name}: {line}" for line in re.findall(r"^Default: .*", item, re.M))
 
 

@@ -70,7 +70,7 @@ spec:
         ports:
         - { name: client, containerPort: 8470, protocol: UDP }
         - { name: peer, containerPort: 8471, protocol: UDP }
-        - { name: keepalive, containerPort: 8472, protocol: UDP }
+        - { name: keepalive, containerPort: 8469, protocol: UDP }
         {{- if include "dht.metrics" . }}
         - { name: metrics, containerPort: {{ .Values.metrics.serverPort }} }
         {{- end }}

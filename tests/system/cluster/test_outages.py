@@ -17,8 +17,8 @@ NO_NETWORK = None
 
 def cut_off(server):
     """Drops what other servers and this one send each other. Clients still reach it."""
-    nemesis.rules([f"ip {side} {server.address} udp dport {fleet.PEER}-{fleet.KEEP_ALIVE} drop"
-                   for side in ("saddr", "daddr")])
+    nemesis.rules([f"ip {side} {server.address} udp dport {port} drop"
+                   for side in ("saddr", "daddr") for port in (fleet.PEER, fleet.KEEP_ALIVE)])
 
 
 class Outage(fleet.FleetTest):

@@ -21,9 +21,9 @@ NO_NETWORK = None
 
 MISSED = "{c} does not answer this server at port 8471/udp"
 MISSES = "gets no answer from port 8471/udp of this server"
-NEITHER = "do not hear each other at port 8472/udp"
+NEITHER = "do not hear each other at port 8469/udp"
 HALF = ("is heard, but does not hear this server (does a firewall there close ports 8471 and "
-        "8472/udp?)")
+        "8469/udp?)")
 
 # The closed ports (none: all), for datagrams to ("in") or from ("out") the third server, and the
 # number of other servers that this affects. Then what those say, and what the third server says

@@ -17,7 +17,7 @@ import lab
 import nemesis
 import raw
 
-PORTS = {8471, 8472}
+PORTS = {8469, 8471}
 ETH_P_IP, PACKET_HOST = 0x0800, 0
 AT_ONCE = 100
 NO_NETWORK = None

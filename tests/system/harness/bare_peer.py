@@ -7,7 +7,7 @@ import time
 
 import lab
 
-PEER, ALIVE = 8471, 8472
+PEER, ALIVE = 8471, 8469
 YES, DECO = "080000", "060000"
 QUESTION, ANSWER = "07000100", "07000101"
 ENVELOPE = 0x31  # the server offers to speak more with this, which such a peer does not understand
@@ -22,7 +22,7 @@ class Bare:
         self.got, self.lock = [], threading.Lock()  # (port here, sender, hex)
         self.answered = 0  # when it last answered KEEP_ALIVE
         self.marks = threading.Semaphore(0)  # see flush()
-        self.peer, self.alive = self.bound(peer), self.bound(peer + 1)
+        self.peer, self.alive = self.bound(peer), self.bound(peer + ALIVE - PEER)
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()

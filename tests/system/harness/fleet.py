@@ -17,7 +17,7 @@ import raw
 import seeded
 import varlink
 
-PEER, KEEP_ALIVE = 8471, 8472
+PEER, KEEP_ALIVE = 8471, 8469
 READ_S = 1.5  # OP_READ_MS: after this a server replies without the owners that are silent
 
 PATIENT = {"cluster": {"suspect_after": "2m", "drop_after": "4m"}}

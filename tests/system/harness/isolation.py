@@ -6,7 +6,7 @@ import re
 import sys
 
 RUN = str(pathlib.Path(__file__).resolve().parents[2] / "isolate/run")
-PORTS = (8470, 8471, 8472, 8480, 8481)
+PORTS = (8469, 8470, 8471, 8480, 8481)
 
 
 def enter(**variables):

@@ -220,7 +220,7 @@ class Wire:
         space.run("ip", "route", "add", "default", "via", gate)
         router.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward")
         way = f"dnat to {inner}" if not mapped else "dnat to udp dport map { %s }" % ", ".join(
-            f"{port + mapped} : {inner} . {port}" for port in (8470, 8471, 8472))
+            f"{port + mapped} : {inner} . {port}" for port in (8469, 8470, 8471))
         router.run("nft", "-f", "-", stdin=f"""
             table ip nat {{
                 chain in {{

@@ -41,7 +41,7 @@ static const struct setting settings[] = {
 	{"listen.ports.peer", SETTING_INT, 1, 65535, AT(listen.peer_port), .initial = "8471",
 		.help = "The port for messages from other servers."},
 	{"listen.ports.keepalive", SETTING_INT, 1, 65535, AT(listen.keepalive_port),
-		.initial = "8472",
+		.initial = "8469",
 		.help = "The port for heartbeats (keep-alives) from other servers."},
 	{"listen.ports.client_reply", SETTING_INT, 0, 65535, AT(listen.client_reply_port),
 		.initial = "0",

@@ -244,10 +244,10 @@ static void name_ports(struct setup *s)
 	unsigned client = effective_config_number(s->server, "listen.ports.client", DHT_PORT);
 	unsigned peer = effective_config_number(s->server, "listen.ports.peer", DHT_PORT + 1);
 	unsigned keepalive = effective_config_number(
-		s->server, "listen.ports.keepalive", DHT_PORT + 2);
+		s->server, "listen.ports.keepalive", DHT_PORT - 1);
 	char *ports = s->dhtd->ports;
-	int len = peer == client + 1 && keepalive == client + 2
-	                  ? snprintf(ports, SETUP_PORTS_MAX, "%u-%u/udp", client, keepalive)
+	int len = peer == client + 1 && keepalive == client - 1
+	                  ? snprintf(ports, SETUP_PORTS_MAX, "%u-%u/udp", keepalive, peer)
 	                  : snprintf(ports, SETUP_PORTS_MAX, "%u/udp, %u/udp, %u/udp", client, peer,
 				    keepalive);
 

@@ -17,7 +17,7 @@ struct dhtd_setup {
 	size_t seed_count;
 	bool is_member; /* the machine has this cluster's settings already */
 	bool leaves;    /* the machine's stored records and members belong to another cluster */
-	char ports[SETUP_PORTS_MAX]; /* for a firewall: "8470-8472/udp and 8480/tcp" */
+	char ports[SETUP_PORTS_MAX]; /* for a firewall: "8469-8471/udp and 8480/tcp" */
 
 	uint64_t met_ms; /* when a server of the cluster first answered; 0: not yet */
 	json_t *status;  /* the server's last answer to GetStatus */

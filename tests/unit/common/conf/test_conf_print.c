@@ -206,7 +206,7 @@ static void a_port_that_is_taken_is_a_comment(void **)
 		const char *text, *line;
 	} rows[] = {
 		{"listen: { ports: { client = 8471; }; };", "#\t\tpeer = 8471;  # default\n"},
-		{"listen: { ports: { client = 8472; }; };", "#\t\tkeepalive = 8472;  # default\n"},
+		{"listen: { ports: { client = 8469; }; };", "#\t\tkeepalive = 8469;  # default\n"},
 		{"listen: { ports: { client = 6969; }; };", "#\tport = 6969;  # default"},
 		{"", "\t\tpeer = 8471;  # default\n"},
 	};

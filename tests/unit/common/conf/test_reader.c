@@ -119,9 +119,9 @@ static void others_know_it_by_what_it_announces(void **)
 	static const struct {
 		const char *word, *client, *peer, *keepalive;
 	} cases[] = {
-		{"listen.announce=", "127.0.0.1:8470", "127.0.0.1:8471", "127.0.0.1:8472"},
-		{"listen.announce=192.0.2.7", "192.0.2.7:8470", "192.0.2.7:8471", "192.0.2.7:8472"},
-		{"listen.announce=192.0.2.7:81", "192.0.2.7:80", "192.0.2.7:81", "192.0.2.7:82"},
+		{"listen.announce=", "127.0.0.1:8470", "127.0.0.1:8471", "127.0.0.1:8469"},
+		{"listen.announce=192.0.2.7", "192.0.2.7:8470", "192.0.2.7:8471", "192.0.2.7:8469"},
+		{"listen.announce=192.0.2.7:81", "192.0.2.7:80", "192.0.2.7:81", "192.0.2.7:79"},
 	};
 	struct faults f = {};
 	struct conf conf;

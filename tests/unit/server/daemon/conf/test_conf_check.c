@@ -134,16 +134,16 @@ static void settings_that_do_not_go_together(void **)
 			"@/dht.conf:1: listen.ports.client_reply: 5 is already used by "
 			"listen.ports.client; with 0, replies use the port that received the "
 			"request\n"},
-		{"listen: { announce = \"192.0.2.7:65535\"; };",
+		{"listen: { announce = \"192.0.2.7:65535\"; ports: { keepalive = 8472; }; };",
 			"@/dht.conf:1: listen.announce: public port 65535 for port 8471 would "
 			"shift port 8472 to 65536, which is out of range\n"},
-		{"listen: { announce = \"192.0.2.7:1\"; };",
-			"@/dht.conf:1: listen.announce: public port 1 for port 8471 would shift "
-			"port 8470 to 0, which is out of range\n"},
+		{"listen: { announce = \"192.0.2.7:2\"; };",
+			"@/dht.conf:1: listen.announce: public port 2 for port 8471 would shift "
+			"port 8469 to 0, which is out of range\n"},
 		{"listen: { announce = \"::1\"; };",
 			"@/dht.conf:1: listen.announce: must be an IPv4 address, as listen.address "
 			"is one\n"},
-		{"listen: { announce = \"192.0.2.7:2\"; };", ""},
+		{"listen: { announce = \"192.0.2.7:3\"; };", ""},
 		{"listen: { address = \"dhtest7\"; announce = \"2001:db8::7\"; };", ""},
 		{"listen: { address = \"dhtest7\"; };\ncluster: { seeds = ( \"192.0.2.7\" ); };",
 			"@/dht.conf:2: cluster.seeds: listen.address dhtest7 is not loopback, so "
