@@ -40,7 +40,6 @@ struct status {
 	bool problems[AUDIT_PROBLEMS]; /* which problems of containerd were last logged */
 	uint64_t next_ms;              /* the earliest time for the next redraw */
 	char shown[STATUS_TEXT_MAX];   /* the text now on the terminal; "": none */
-	char last[STATUS_TEXT_MAX + STATUS_KEYS_MAX + 2]; /* the last status sent to systemd */
 };
 
 /* Borrows the console. */

@@ -2,7 +2,8 @@
 /*
  * job: runs a function in a child process, so that the follower goes on listening, and can stop it
  * at any point. A job has a session of its own, so it has no terminal that could stop it. It ends
- * with the follower, however that ends. Only a process without threads may start one.
+ * with the follower, however that ends. Only a process without threads may start one. That of
+ * sys/notify.h does not count, because it holds no lock that a job needs.
  */
 #ifndef DHT_SHARE_FOLLOW_JOB_H
 #define DHT_SHARE_FOLLOW_JOB_H

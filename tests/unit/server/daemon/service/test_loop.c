@@ -154,9 +154,9 @@ static void systemd_hears_of_the_state(void **state)
 	int fd = listen_as_systemd();
 
 	assert_int_equal(run(&o, *(int *)*state, 0), 0);
-	unsetenv("NOTIFY_SOCKET");
 	assert_true(o.ticks > 0);
-	ssize_t n = recv(fd, got, sizeof(got) - 1, MSG_DONTWAIT);
+	ssize_t n = recv(fd, got, sizeof(got) - 1, 0);
+	unsetenv("NOTIFY_SOCKET");
 	assert_true(n > 0);
 	got[n] = '\0';
 	assert_string_equal(got, "STATUS=fine");
