@@ -16,9 +16,10 @@
 #include <unistd.h>
 
 #include "base/secretfile.h"
+#include "sys/path.h"
 
 #define NAME_TEXT_MAX  40
-#define SERVICE_FOLDER DHT_SYSCONFDIR "/dht/"
+#define SERVICE_FOLDER DHT_SYSCONFDIR "/dht"
 
 static const char *service_name = SECRETFILE_SERVICE;
 
@@ -36,9 +37,9 @@ static void write_name(char to[static NAME_TEXT_MAX], const char *name, unsigned
 		snprintf(to, NAME_TEXT_MAX, "%u", id);
 }
 
-/* Truncates path after the first folder that this process may not enter. Returns false if it may
- * enter them all. It uses stat(), because faccessat() ignores AT_EACCESS before glibc 2.33. */
-static bool cut_at_closed(char *path)
+/* Truncates path after the first folder that is missing, or that this process may not enter. It
+ * uses stat(), because faccessat() ignores AT_EACCESS before glibc 2.33. */
+static void cut_at_obstacle(char *path)
 {
 	char inside[PATH_MAX + 2];
 	struct stat st;
@@ -46,11 +47,10 @@ static bool cut_at_closed(char *path)
 	for (char *p = path[0] ? strchr(path + 1, '/') : NULL; p; p = strchr(p + 1, '/')) {
 		*p = '\0';
 		snprintf(inside, sizeof(inside), "%s/.", path);
-		if (stat(inside, &st) != 0 && errno == EACCES)
-			return true;
+		if (stat(inside, &st) != 0)
+			return;
 		*p = '/';
 	}
-	return false;
 }
 
 bool readable_is_service(void)
@@ -69,7 +69,7 @@ bool readable_is_mounted(int fd)
  * need. Otherwise returns NULL. */
 static const struct group *service_group(const char *file)
 {
-	bool its_file = strncmp(file, SERVICE_FOLDER, strlen(SERVICE_FOLDER)) == 0;
+	bool its_file = path_is_within(file, SERVICE_FOLDER);
 
 	if (readable_is_service() || (geteuid() != 0 && !its_file))
 		return NULL;
@@ -108,10 +108,28 @@ int readable_try(const char *file)
 	return fd < 0 ? errno : close(fd);
 }
 
+/* Returns the mode that opens the obstacle on the way to a file, or NULL if no hint may change it.
+ * Others need a folder that is not dht's as it is, and a sandbox may be what closes it. */
+static const char *mode_to_open(const char *obstacle, const char *file)
+{
+	char real[PATH_MAX], own[PATH_MAX];
+	const char *dot = strrchr(file, '.');
+	struct stat st;
+
+	if (!realpath(obstacle, real) || stat(real, &st) != 0)
+		return NULL;
+	if (!S_ISDIR(st.st_mode))
+		return "640";
+	/* Both services and all clients have files in the top folder. */
+	if (realpath(SERVICE_FOLDER, own) && path_is_within(real, own))
+		return strcmp(real, own) == 0 ? "755" : "750";
+	bool has_drop_ins = strcmp(obstacle, file) == 0 && dot && strcmp(dot, ".d") == 0;
+	return has_drop_ins ? "750" : NULL;
+}
+
 void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error)
 {
 	char user[NAME_TEXT_MAX], group[NAME_TEXT_MAX], path[PATH_MAX], word[READABLE_TEXT_MAX];
-	struct stat st;
 
 	snprintf(text, READABLE_TEXT_MAX, "%s", strerror(error));
 	if (error != EACCES)
@@ -121,7 +139,7 @@ void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int e
 	write_name(user, p ? p->pw_name : NULL, geteuid());
 	write_name(group, g ? g->gr_name : NULL, getegid());
 	snprintf(path, sizeof(path), "%s", file);
-	bool folder = cut_at_closed(path) || (stat(file, &st) == 0 && S_ISDIR(st.st_mode));
+	cut_at_obstacle(path);
 	size_t used = strlen(text);
 	if (is_for_service(path)) {
 		snprintf(text + used, READABLE_TEXT_MAX - used,
@@ -130,11 +148,16 @@ void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int e
 	}
 	used += (size_t)snprintf(
 		text + used, READABLE_TEXT_MAX - used, ": the server runs as %s", user);
-	if (!secretfile_shell_word(word, sizeof(word), path))
-		return;
 	size_t room = READABLE_TEXT_MAX - used;
-	int n = snprintf(text + used, room, ": chown root:%s %s && chmod %s %s", group, word,
-		folder ? "750" : "640", word);
+	const char *mode = mode_to_open(path, file);
+	if (!mode)
+		snprintf(text + used, room,
+			", and cannot get past %.200s: move the file itself to " SERVICE_FOLDER,
+			path);
+	if (!mode || !secretfile_shell_word(word, sizeof(word), path))
+		return;
+	int n = snprintf(
+		text + used, room, ": chown root:%s %s && chmod %s %s", group, word, mode, word);
 	/* A truncated command would be worse than none, so leave it out. */
 	if (n < 0 || (size_t)n >= room)
 		text[used] = '\0';

@@ -14,7 +14,8 @@ int readable_try(const char *file);
 
 /* Writes strerror(error) for a file or folder that could not be opened. For EACCES it adds the user
  * that this process runs as, and the chown and chmod that grant access. Those commands make root
- * the owner, and let the server's group read. */
+ * the owner, and let the server's group read. They change only the file, or a folder of dht's. If
+ * another folder is in the way, the advice is to move the file. */
 void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error);
 
 /* Writes the command that makes a secret file unreadable for other users, but leaves it readable

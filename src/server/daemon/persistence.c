@@ -132,8 +132,8 @@ bool daemon_check_service_storage(const struct conf *conf, const char *user)
 		return true;
 	int error = access_error_of(p, folder, path);
 	if (error)
-		log_warning("storage: the user %s cannot use %s: %s: give it the folder with chown "
-			    "-R, and let it enter the folders above",
+		log_warning("storage: the user %s cannot use %s: %s: it needs a folder of its own: "
+			    "see USING ANOTHER FOLDER in dht-storage(7)",
 			user, path, strerror(error));
 	if (!sandbox_forbids_writing(folder))
 		return !error;

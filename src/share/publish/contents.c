@@ -44,8 +44,8 @@ static int refuse_closed_parent(struct publication *p, const char *closed)
 		"and the followers would open them to everybody",
 		closed);
 	fault_hint(p->fault,
-		"if they are no secret, move them into an open folder, or open that one with chmod "
-		"o+x; otherwise close the release's own folder: chmod o= %s",
+		"if they are no secret, move them into an open folder; otherwise close the "
+		"release's own folder: chmod o= %s",
 		p->folder);
 	return p->fault->status;
 }

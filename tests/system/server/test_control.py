@@ -424,7 +424,7 @@ class Life(Control):
         folder.chmod(0o777)
         second = self.other_server({"control": {"socket": str(folder / "control")}}, wait=False)
         self.assertEqual(second.wait_end(), 78, second.log())
-        self.assertIn("chmod go-w", second.log())
+        self.assertIn("replace the control socket: change control.socket", second.log())
 
 
 # The program of a caller without permission, which runs in a process of its own.

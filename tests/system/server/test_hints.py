@@ -15,7 +15,7 @@ import lab
 import raw
 
 ID = 64999
-COMMAND = re.compile(r"(?:chgrp|chown|chmod) .*?(?=, or change|$)", re.M)
+COMMAND = re.compile(r"(?:chgrp|chown|chmod) .*$", re.M)
 SECRETS = {
     "cluster.key": ({"cluster": {"key_file": "cluster.key"}}, "01" * 32 + "\n"),
     "password": ({"password_file": "password"}, "sesame\n"),
@@ -91,12 +91,13 @@ class Commands(unittest.TestCase):
                     self.type_command(self.check(service=service).stderr)
                     self.is_protected(name)
 
-    def test_a_closed_folder(self):
+    def test_a_closed_folder_that_is_not_dhts_gets_no_command(self):
         self.configure("password", 0o640)
         os.chown(self.etc / "password", 0, ID)
         self.etc.chmod(0o700)
-        self.type_command(self.check(service=True).stderr)
-        self.is_protected("password")
+        said = self.check(service=True).stderr
+        self.assertIn(f"cannot get past {self.etc}: move the file", said)
+        self.assertNotRegex(said, COMMAND)
 
     def start(self, **how):
         server = subprocess.Popen(
@@ -139,16 +140,6 @@ class Commands(unittest.TestCase):
         self.type_command(self.ctl("keys", "save").stderr)
         self.assertEqual(self.ctl("keys", "save").returncode, 0)
         self.is_protected("cluster.key")
-
-    def test_an_open_folder_for_the_control_socket(self):
-        self.run_in = self.folder_of(self.top / "my sockets")
-        os.chown(self.run_in, ID, ID)
-        self.run_in.chmod(0o777)
-        self.configure("dht.conf", 0o600)
-        os.chown(self.etc / "dht.conf", ID, ID)
-        self.type_command(
-            self.run_there(self.top / "dhtd", "-c", self.etc / "dht.conf", service=True).stderr)
-        self.start()
 
     def test_a_password_of_the_client(self):
         file = self.etc / "password"

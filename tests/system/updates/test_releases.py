@@ -147,6 +147,8 @@ class Index(ReleaseTest):
         def closed(**how):
             run = lab.dht("index", folder, **how)
             self.assertEqual(run.returncode, 0)
+            if f"may not read {folder.parent}," in run.stderr:
+                self.assertNotIn("chmod", run.stderr)
             return re.findall(r"dht share may not read (.*), so other", run.stderr)
 
         self.assertEqual(closed(umask=0o077), [f"{folder}/SHA256SUMS"])

@@ -73,7 +73,7 @@ static int check_folder(const char *folder, bool is_asked_for, char *reason)
 	if (st.st_uid != 0 && st.st_uid != geteuid())
 		return refuse(reason,
 			"user %u owns the folder %s and could replace the control socket: change "
-			"its owner or control.socket",
+			"control.socket",
 			(unsigned)st.st_uid, folder);
 	if (!(st.st_mode & (S_IWGRP | S_IWOTH)) || (st.st_mode & S_ISVTX))
 		return 0;
@@ -83,8 +83,8 @@ static int check_folder(const char *folder, bool is_asked_for, char *reason)
 	if (is_asked_for)
 		return refuse(reason,
 			"others can write to the folder %s and replace the control socket: "
-			"chmod go-w %s, or change control.socket",
-			folder, word);
+			"change control.socket",
+			folder);
 	/* Kubernetes creates its volumes world-writable, so only warn. */
 	log_warning(
 		"others can write to the folder %s and replace the control socket: chmod go-w %s",

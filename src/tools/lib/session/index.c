@@ -551,7 +551,8 @@ static int save(struct index *x, struct dht_hash *hash)
 
 /* ---- Whether other machines can fetch it ---- */
 
-static void warn_closed(struct index *x, const char *path, size_t count)
+/* is_above: the path is above the one that the user has named, so it may have to stay closed. */
+static void warn_closed(struct index *x, const char *path, size_t count, bool is_above)
 {
 	char more[40] = "";
 
@@ -559,10 +560,13 @@ static void warn_closed(struct index *x, const char *path, size_t count)
 	if (count > 1)
 		snprintf(more, sizeof(more), " and %zu more", count - 1);
 	console_warn(x->console,
-		"dht share may not read %s%s, so other machines cannot fetch all files: leave it "
-		"out with --exclude, let the group _dht-share read it (chgrp, chmod g+rX), or, "
-		"if it is no secret, use chmod a+rX; then %s again",
-		path, more, command_of(x));
+		"dht share may not read %s%s, so other machines cannot fetch all files: %s; then "
+		"%s again",
+		path, more,
+		is_above ? "move the files out of that folder"
+			 : "leave it out with --exclude, let the group _dht-share read it (chgrp, "
+			   "chmod g+rX), or, if it is no secret, use chmod a+rX",
+		command_of(x));
 }
 
 /* Whether the list has neither this name private, nor a folder between it and the top. */
@@ -585,7 +589,7 @@ static bool check_shared(
 	struct index *x, const char *path, const char *name, struct sharer_user *user)
 {
 	struct folders_top top;
-	char closed[PATH_MAX];
+	char closed[PATH_MAX], real[PATH_MAX];
 	int fd = sharer_find(path, &top);
 
 	if (fd < 0) {
@@ -601,7 +605,7 @@ static bool check_shared(
 		sharer_find_private(&top, path, x->private_folder);
 	if (sharer_find_closed(user, &top, path, closed) == 0)
 		return true;
-	warn_closed(x, closed, 1);
+	warn_closed(x, closed, 1, realpath(path, real) && strcmp(real, closed) != 0);
 	return false;
 }
 
@@ -619,7 +623,7 @@ static bool check_entries(struct index *x, const struct sharer_user *user)
 			memcpy(first, path, sizeof(first));
 	}
 	if (count > 0)
-		warn_closed(x, first, count);
+		warn_closed(x, first, count, false);
 	return count == 0;
 }
 

@@ -32,9 +32,13 @@ static void who_may_not_open_is_told_how(void **)
 		p->pw_name, g->gr_name, file, file);
 	assert_string_equal(text, want);
 	readable_error(text, folder.path, EACCES);
+	assert_null(strstr(text, "chmod"));
+	const char *drop_ins = folder_path(&folder, "a.conf.d");
+	assert_int_equal(mkdir(drop_ins, 0700), 0);
+	readable_error(text, drop_ins, EACCES);
 	snprintf(want, sizeof(want),
 		"Permission denied: the server runs as %s: chown root:%s %s && chmod 750 %s",
-		p->pw_name, g->gr_name, folder.path, folder.path);
+		p->pw_name, g->gr_name, drop_ins, drop_ins);
 	assert_string_equal(text, want);
 }
 
@@ -52,18 +56,19 @@ static void a_closed_folder_on_the_way(void **)
 	if (is_root)
 		assert_int_equal(seteuid(0), 0);
 	assert_int_equal(chmod(folder.path, 0700), 0);
-	snprintf(want, sizeof(want), " %s && chmod 750 %s", folder.path, folder.path);
+	snprintf(want, sizeof(want), "cannot get past %s: move the file", folder.path);
 	assert_non_null(strstr(text, want));
+	assert_null(strstr(text, "chmod"));
 }
 
 /* A command with a shortened name would change something else, so none is shown. */
 static void a_long_name_gets_no_command(void **)
 {
-	char text[READABLE_TEXT_MAX], name[300];
+	char text[READABLE_TEXT_MAX], name[180];
 
 	memset(name, 'x', sizeof(name));
 	name[sizeof(name) - 1] = '\0';
-	readable_error(text, name, EACCES);
+	readable_error(text, folder_write(&folder, name, "", 0600), EACCES);
 	assert_non_null(strstr(text, ": the server runs as "));
 	assert_null(strstr(text, "chown"));
 }

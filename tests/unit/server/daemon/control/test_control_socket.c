@@ -160,9 +160,9 @@ static void a_folder_that_others_can_write_is_refused(void **)
 
 	assert_int_equal(mkdir(inner, 0700), 0);
 	assert_int_equal(chmod(inner, 0777), 0);
-	expect_refused(path, "chmod go-w");
+	expect_refused(path, "replace the control socket: change control.socket");
 	assert_int_equal(chmod(inner, 0770), 0);
-	expect_refused(path, "chmod go-w");
+	expect_refused(path, "replace the control socket: change control.socket");
 	assert_int_equal(chmod(inner, 01777), 0);
 	assert_int_equal(open_at(&s, path), 0);
 	control_socket_close(&s);
