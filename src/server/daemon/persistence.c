@@ -2,9 +2,7 @@
 #include "config.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <limits.h>
-#include <pwd.h>
 #include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +11,11 @@
 
 #include "base/exitcode.h"
 #include "daemon/conf/cmdline.h"
+#include "daemon/conf/conf_check.h"
 #include "daemon/log/log.h"
 #include "daemon/persistence.h"
-#include "daemon/service/sandbox.h"
 #include "daemon/store/now.h"
+#include "sys/unit.h"
 
 /* A shutdown may take 5 s. The last write must finish within STOP_MS of the shutdown's start, but
  * always gets at least STOP_LEAST_MS. */
@@ -103,44 +102,32 @@ static int access_error(const char *folder, char path[static PATH_MAX])
 	return 0;
 }
 
-/* Like access_error(), for another user. Only root may call this. Root's supplementary groups are
- * not restored, as it does not need them. */
-static int access_error_of(const struct passwd *p, const char *folder, char path[static PATH_MAX])
-{
-	uid_t uid = getuid();
-	gid_t gid = getgid();
-	int error = 0;
-
-	/* access() goes by the real ids. */
-	if (initgroups(p->pw_name, p->pw_gid) == 0 && setresgid(p->pw_gid, gid, gid) == 0 &&
-		setresuid(p->pw_uid, 0, 0) == 0)
-		error = access_error(folder, path);
-	if (setresuid(uid, 0, 0) != 0 || setresgid(gid, gid, gid) != 0)
-		abort();
-	return error;
-}
-
-bool daemon_check_service_storage(const struct conf *conf, const char *user)
+bool daemon_check_service_storage(const struct conf *conf)
 {
 	const char *folder = conf->c.storage.path;
-	const struct passwd *p = getpwnam(user);
 	char path[PATH_MAX];
+	struct unit u;
 
 	/* systemd gives the default folder to the service. A missing one has been reported. */
-	if (!p || conf->c.storage.mode == STORAGE_OFF || is_default(folder) ||
-		access(folder, F_OK) != 0)
+	if (conf->c.storage.mode == STORAGE_OFF || is_default(folder) || access(folder, F_OK) != 0)
 		return true;
-	int error = access_error_of(p, folder, path);
+	unit_ask(&u, CONF_SERVICE_UNIT, CONF_SERVICE_USER);
+	const char *hidden_by = unit_hides(&u, folder, path);
+	bool is_read_only = unit_forbids_writing(&u, folder);
+	int error = unit_become(&u) ? access_error(folder, path) : 0;
 	if (error)
 		log_warning("storage: the user %s cannot use %s: %s: it needs a folder of its own: "
 			    "see USING ANOTHER FOLDER in dht-storage(7)",
-			user, path, strerror(error));
-	if (!sandbox_forbids_writing(folder))
-		return !error;
-	log_warning("storage: %s is read-only in the sandbox of dht.service: add it to "
-		    "ReadWritePaths= with 'systemctl edit dht'",
-		folder);
-	return false;
+			u.user, path, strerror(error));
+	if (hidden_by)
+		log_warning("storage: %s hides %s from the service: choose another folder",
+			hidden_by, folder);
+	else if (is_read_only)
+		log_warning("storage: %s is read-only in the sandbox of dht.service: add it to "
+			    "ReadWritePaths= with 'systemctl edit dht'",
+			folder);
+	unit_fini(&u);
+	return !error && !hidden_by && !is_read_only;
 }
 
 bool daemon_check_storage(const struct conf *conf)

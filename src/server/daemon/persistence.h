@@ -25,9 +25,8 @@ bool daemon_keeps_records(struct daemon *d);
 /* For dhtd --check: whether a start with this configuration could load the stored records. */
 bool daemon_check_storage(const struct conf *conf);
 
-/* For --check by root: warns and returns false if dht.service, which runs as `user` in a sandbox,
- * could not use storage.path. */
-bool daemon_check_service_storage(const struct conf *conf, const char *user);
+/* For --check by root: warns and returns false if dht.service could not use storage.path. */
+bool daemon_check_service_storage(const struct conf *conf);
 
 /* After a boot, tells the storage thread how this machine's clock compares with those of the other
  * members (d->census). Returns true if that is not known yet: call again soon. */

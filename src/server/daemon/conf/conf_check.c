@@ -4,9 +4,7 @@
 #include "daemon/conf/conf_check.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <inttypes.h>
-#include <pwd.h>
 #include <sodium.h>
 #include <stdcountof.h>
 #include <stdio.h>
@@ -24,6 +22,7 @@
 #include "daemon/conf/policy.h"
 #include "sys/accounts.h"
 #include "sys/readable.h"
+#include "sys/unit.h"
 
 /* The highest Argon2 cost that is accepted for a password hash: KiB of memory times passes.
  * Verifying such a hash takes a second or two (libsodium's "sensitive" level). The daemon cannot
@@ -429,45 +428,47 @@ int conf_check_groups(const struct conf *conf, struct faults *f)
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }
 
-static void check_file(const char *file, struct faults *f)
+static void check_file(const struct unit *u, const char *file, struct faults *f)
 {
-	char why[READABLE_TEXT_MAX];
+	char why[READABLE_TEXT_MAX], seen_as[PATH_MAX];
+	const char *hidden_by = unit_hides(u, file, seen_as);
 
-	if (readable_try(file) != EACCES)
-		return;
-	readable_error(why, file, EACCES);
-	faults_add(f, (struct place){.file = file}, NULL, "cannot open: %s", why);
+	if (hidden_by) {
+		faults_add(f, (struct place){.file = file}, NULL,
+			"%s hides it from the service: move the file itself to " DHT_SYSCONFDIR
+			"/dht",
+			hidden_by);
+	} else if (readable_try(seen_as) == EACCES) {
+		readable_error(why, file, EACCES);
+		faults_add(f, (struct place){.file = file}, NULL, "cannot open: %s", why);
+	}
 }
 
-static void check_files(const struct conf *conf, struct faults *f)
+static void check_files(const struct conf *conf, const struct unit *u, struct faults *f)
 {
 	char *folder;
 
 	for (const struct conf_name *n = conf->src.names; n; n = n->next)
-		check_file(n->name, f);
+		check_file(u, n->name, f);
 	if (conf->src.main_file && asprintf(&folder, "%s.d", conf->src.main_file) >= 0) {
-		check_file(folder, f);
+		check_file(u, folder, f);
 		free(folder);
 	}
-	check_file(conf->c.password_file, f);
-	check_file(conf->c.clients.keys_file, f);
-	check_file(conf->c.cluster.key_file, f);
-	check_file(conf->c.records.blocked_file, f);
-	check_file(conf->c.records.allowed_file, f);
+	check_file(u, conf->c.password_file, f);
+	check_file(u, conf->c.clients.keys_file, f);
+	check_file(u, conf->c.cluster.key_file, f);
+	check_file(u, conf->c.records.blocked_file, f);
+	check_file(u, conf->c.records.allowed_file, f);
 }
 
 int conf_check_reader(const struct conf *conf, const char *user, struct faults *f)
 {
-	const struct passwd *p = getpwnam(user);
 	size_t before = faults_count(f);
-	uid_t uid = geteuid();
-	gid_t gid = getegid();
+	struct unit u;
 
-	/* Root's supplementary groups are not restored afterwards, as root does not need them. */
-	if (p && initgroups(user, p->pw_gid) == 0 && setegid(p->pw_gid) == 0 &&
-		seteuid(p->pw_uid) == 0)
-		check_files(conf, f);
-	if (seteuid(uid) != 0 || setegid(gid) != 0)
-		abort();
+	unit_ask(&u, CONF_SERVICE_UNIT, user);
+	if (unit_become(&u))
+		check_files(conf, &u, f);
+	unit_fini(&u);
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }

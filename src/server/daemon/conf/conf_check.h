@@ -19,16 +19,17 @@ void conf_check(struct conf *conf, const char *credentials, struct faults *f);
  * DHT_EINVAL with errors added to f. If the user database does not answer, f gets a note. */
 int conf_check_groups(const struct conf *conf, struct faults *f);
 
-/* The user that the service runs as. */
+/* The service, and the user that it runs as. */
+#define CONF_SERVICE_UNIT "dht.service"
 #define CONF_SERVICE_USER SECRETFILE_SERVICE
 
 /* Where root finds the credentials of dht.service while it runs. */
 #define CONF_SERVICE_CREDENTIALS "/run/credentials/dht.service"
 
 /* Checks that `user` can read all configuration files and the files that they name. Root may run
- * the check, but the server runs as another user. Returns 0, also if there is no such user or this
- * process cannot switch to it; or DHT_EINVAL with errors added to f. Call it only while the process
- * has one thread. */
+ * the check, but the server runs as another user, in the sandbox of its unit. Returns 0, also if
+ * there is no such user or this process cannot switch to it; or DHT_EINVAL with errors added to f.
+ * Call it only while the process has one thread. */
 int conf_check_reader(const struct conf *conf, const char *user, struct faults *f);
 
 /* Whether this port setting is unused: it is at its default, and another setting has the same port

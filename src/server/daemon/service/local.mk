@@ -2,5 +2,4 @@
 libdaemon_a_SOURCES += \
 	src/server/daemon/service/loop.c src/server/daemon/service/loop.h \
 	src/server/daemon/service/restart.c src/server/daemon/service/restart.h \
-	src/server/daemon/service/sandbox.c src/server/daemon/service/sandbox.h \
 	src/server/daemon/service/watchdog.c src/server/daemon/service/watchdog.h
