@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -56,6 +57,19 @@ static void cut_at_obstacle(char *path)
 bool readable_is_service(void)
 {
 	return getenv("INVOCATION_ID") != NULL;
+}
+
+bool readable_may_be_hidden(const char *file)
+{
+	char path[PATH_MAX], real[PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s", file);
+	cut_at_obstacle(path);
+	bool is_broken_link = lstat(path, &st) == 0;
+	bool is_temporary = realpath(dirname(path), real) &&
+	                    (path_is_within(real, "/tmp") || path_is_within(real, "/var/tmp"));
+	return readable_is_service() && (is_broken_link || is_temporary);
 }
 
 bool readable_is_mounted(int fd)
@@ -132,6 +146,8 @@ void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int e
 	char user[NAME_TEXT_MAX], group[NAME_TEXT_MAX], path[PATH_MAX], word[READABLE_TEXT_MAX];
 
 	snprintf(text, READABLE_TEXT_MAX, "%s", strerror(error));
+	if (error == ENOENT && readable_may_be_hidden(file))
+		strcpy(text, READABLE_HIDDEN ": move the file itself to " SERVICE_FOLDER);
 	if (error != EACCES)
 		return;
 	const struct passwd *p = getpwuid(geteuid());

@@ -7,6 +7,7 @@
 #include <stddef.h>
 
 #define READABLE_TEXT_MAX 400
+#define READABLE_HIDDEN   "it is missing, or the service's sandbox hides it"
 
 /* Tries to open a file or folder, and returns 0 or the errno. access() would ignore capabilities,
  * and so would faccessat() before glibc 2.33. */
@@ -29,6 +30,9 @@ void readable_set_group(const char *name);
 
 /* Whether systemd has started this process. */
 bool readable_is_service(void);
+
+/* Whether a file that gave ENOENT may exist all the same, because a service has its own /tmp. */
+bool readable_may_be_hidden(const char *file);
 
 /* Whether the file is on a read-only mount, on which its mode cannot be fixed. A unit's sandbox
  * makes /etc look like one, so in a service no mount counts. */

@@ -99,6 +99,14 @@ class Commands(unittest.TestCase):
         self.assertIn(f"cannot get past {self.etc}: move the file", said)
         self.assertNotRegex(said, COMMAND)
 
+    def test_the_service_does_not_deny_a_file_that_its_sandbox_may_hide(self):
+        for name in "cluster.key", "password":
+            self.configure(name, 0o640)
+            (self.etc / name).unlink()
+            (self.etc / name).symlink_to("/var/tmp/dht-none/key")
+            self.assertRegex(self.check().stderr, "No such file|there is no")
+            self.assertIn("sandbox hides it: move the file", self.check(service=True).stderr)
+
     def start(self, **how):
         server = subprocess.Popen(
             self.machine(self.top / "dhtd", "-c", self.etc / "dht.conf", service=True, **how),

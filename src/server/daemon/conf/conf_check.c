@@ -294,7 +294,8 @@ static void find_cluster_keys(struct conf *conf, const char *credentials, struct
 	struct place at = conf_place(conf, setting);
 	char *credential = find_credential(credentials, CONF_KEY_CREDENTIAL);
 
-	if (file[0] != '\0' && access(file, F_OK) != 0 && errno == ENOENT)
+	if (file[0] != '\0' && access(file, F_OK) != 0 && errno == ENOENT &&
+		!readable_may_be_hidden(file))
 		faults_add(f, at, setting,
 			"there is no %s (dhtctl keygen makes a key, the same for all servers)",
 			file);

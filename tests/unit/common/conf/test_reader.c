@@ -187,8 +187,8 @@ static void each_fault_has_its_line(void **)
 		{"log: { level = \"loud\"; };",
 			"@/dht.conf:1: log.level: \"loud\" is not one of error, warning, notice, "
 			"info, debug\n"},
-		{"@include \"none.conf\"\nclients: { rate = true; };",
-			"@/dht.conf:1: cannot include @/none.conf: No such file or directory\n"
+		{"@include \"/none.conf\"\nclients: { rate = true; };",
+			"@/dht.conf:1: cannot include /none.conf: No such file or directory\n"
 			"@/dht.conf:2: clients.rate: must be a whole number, not true or false\n"},
 	};
 

@@ -105,8 +105,8 @@ static void settings_of_the_cluster(void **)
 		{"cluster: { keepalive_interval = \"5s\"; };",
 			"@/dht.conf:1: cluster.keepalive_interval: \"5s\" is not shorter than "
 			"cluster.suspect_after, \"5s\"\n"},
-		{"cluster: { key_file = \"none\"; };",
-			"@/dht.conf:1: cluster.key_file: there is no @/none (dhtctl keygen makes "
+		{"cluster: { key_file = \"/none\"; };",
+			"@/dht.conf:1: cluster.key_file: there is no /none (dhtctl keygen makes "
 			"a key, the same for all servers)\n"},
 	};
 
@@ -170,11 +170,11 @@ static void settings_that_do_not_go_together(void **)
 			"@/dht.conf:1: password: the hash costs too much to check: Argon2's m "
 			"times t is above 4194304 (use dhtctl hash-password)\n"},
 		{HASHED("m=1048576,t=4,p=1"), ""},
-		{"password_file = \"none\";",
-			"@/dht.conf:1: password_file: cannot open @/none: No such file or "
+		{"password_file = \"/none\";",
+			"@/dht.conf:1: password_file: cannot open /none: No such file or "
 			"directory\n"},
-		{"clients: { keys_file = \"none\"; require_auth = true; };",
-			"@/dht.conf:1: clients.keys_file: cannot open @/none: No such file or "
+		{"clients: { keys_file = \"/none\"; require_auth = true; };",
+			"@/dht.conf:1: clients.keys_file: cannot open /none: No such file or "
 			"directory\n"},
 	};
 
