@@ -45,12 +45,13 @@ static void judge_named(struct world *w, const struct job *j, const struct plan 
 }
 
 /* Counts the machines that have told the job of a staged release. */
-static size_t count_ahead(const struct job *j)
+static size_t count_ahead(const struct world *w, const struct job *j)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < j->view.count; i++)
-		count += j->machines[i].status.current > j->view.state.record.sequence &&
+		count += j->heard_current[j->real[i] - w->machines] >
+		                 j->view.state.record.sequence &&
 		         j->real[i]->power == UP;
 	return count;
 }
@@ -67,7 +68,8 @@ static void judge_hold(struct world *w, const struct job *j, const struct plan *
 		oracle_expect(
 			w, j->list == s->staged.list[0] && leads_back, "a hold ends a rollback");
 	if (plan && leads_back)
-		oracle_expect(w, count_ahead(j) <= w->stop_after && !channel_state_leaves_record(s),
+		oracle_expect(w,
+			count_ahead(w, j) <= w->stop_after && !channel_state_leaves_record(s),
 			"a retried job reverts more than a hold");
 	bool is_held = first->has_concluded && first->lead.end == LEAD_HELD &&
 	               record_is_release(&s->staged, &first->lead.own) && j == first + 1;

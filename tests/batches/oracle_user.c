@@ -227,9 +227,13 @@ void user_sees_record(struct world *w, const struct job *j, const struct record 
 bool job_must_see(const struct world *w, const struct job *j, const struct machine *m)
 {
 	bool is_unlisted = w->hides_honest || (w->server_ms != 0 && j->options.expected != 0);
-	bool may_seem_gone = w->loss_permille > 10 || j->cut_from_ms != NEVER || m->cut_ms != 0;
+	bool has_answered = j->has_heard[m - w->machines];
+	bool has_bad_link = w->loss_permille > 10 || m->cut_ms != 0;
+	bool is_late = w->now_ms >= j->start_ms + j->options.wait_ms;
+	bool may_seem_gone = j->cut_from_ms != NEVER ||
+	                     (has_bad_link && (!has_answered || is_late));
 
-	if (!machine_is_in_sight(m, w->now_ms) || (is_unlisted && !j->has_heard[m - w->machines]))
+	if (!machine_is_in_sight(m, w->now_ms) || (is_unlisted && !has_answered))
 		return false;
 	return !j->options.ignores_unreachable || !may_seem_gone;
 }

@@ -149,6 +149,7 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 	verdict_note_answer(m, real->power == REPLACED ? NULL : &real->status);
 	m->record = *channel_state_goal(&real->held);
 	j->has_heard[real - w->machines] = true;
+	j->heard_current[real - w->machines] = real->status.current;
 	if (!real->status.is_gone)
 		j->has_heard_hook[real - w->machines] = real->status.command == COMMAND_RUNNING;
 	if (j->state == JOB_LISTENS && letter_of(real->current) == OLDEST &&
@@ -192,6 +193,7 @@ static void sign(struct world *w, struct job *j, struct channel_state next)
 	world_trace(w, "publisher %zu signs %u%c, previous %c%s", (size_t)(j - w->jobs),
 		r->sequence, r->list[0], r->previous[0] ? r->previous[0] : '-',
 		r->is_staged ? ", staged" : "");
+	j->has_promoted = j->has_promoted || (!r->is_staged && r->list[0] == j->list);
 	user_sees_record(w, j, r);
 	history_add(&w->history, r);
 	channel_state_merge(&j->view.state, &next, NULL);
@@ -237,6 +239,7 @@ static void note_begin(struct world *w, struct job *j, const struct record *own)
 {
 	j->has_begun = true;
 	j->leads_back = own->list[0] == own->previous[0];
+	j->reverts = j->leads_back && own->list[0] == j->view.state.record.list[0];
 	w->last_begun = j;
 }
 

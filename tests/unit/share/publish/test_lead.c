@@ -541,6 +541,7 @@ static void a_hold_is_not_reverted_for_a_joiner(void **)
 	begin_hold(1);
 	assert_string_equal(turns("rr"), "x-");
 	assert_int_equal(ending("crl"), LEAD_NOT_HELD);
+	assert_int_equal(bed.now_ms - lead.began_ms, WAIT_MS); /* it has no overtime */
 	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 }
 
