@@ -165,8 +165,6 @@ int publication_index(struct publication *p)
 	given.is_release = true;
 	given.approve = approve_list;
 	given.arg = p;
-	/* dht share has to read the list, which is as private as its files in any case. */
-	umask(0022);
 	p->indexed_s = time(NULL);
 	/* The second check is for a list that dht share cannot offer. */
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&

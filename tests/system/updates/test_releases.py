@@ -151,7 +151,9 @@ class Index(ReleaseTest):
                 self.assertNotIn("chmod", run.stderr)
             return re.findall(r"dht share may not read (.*), so other", run.stderr)
 
-        self.assertEqual(closed(umask=0o077), [f"{folder}/SHA256SUMS"])
+        self.assertEqual(closed(umask=0o077), [])
+        (folder / "SHA256SUMS").chmod(0o600)
+        self.assertEqual(closed(), [f"{folder}/SHA256SUMS"])
         (folder / "SHA256SUMS").unlink()
         for path, owners, mode, is_open in (
                 (folder / "a", (0, 0), 0o600, False), (folder / "a", (user, 0), 0o600, True),

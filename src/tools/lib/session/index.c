@@ -681,6 +681,8 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	if (len == 0 || len >= sizeof(x.folder))
 		return unreadable(&x, folder, len ? ENAMETOOLONG : ENOENT);
 	memcpy(x.folder, folder, len);
+	/* The list is as private as its files, whatever the umask. */
+	umask(0022);
 	int status = choose_list(&x);
 	if (status == 0)
 		status = collect(&x);
