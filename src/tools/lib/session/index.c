@@ -652,6 +652,7 @@ static bool check_targets(struct index *x)
 static int check_and_save(struct index *x, struct index_result *r)
 {
 	struct sharer_user user;
+	struct stat st;
 	bool is_offered = check_shared(x, x->folder, ".", &user) && check_entries(x, &user) &&
 	                  check_targets(x);
 
@@ -660,6 +661,9 @@ static int check_and_save(struct index *x, struct index_result *r)
 	strcpy(r->private_folder, x->private_folder);
 	if (x->given->approve && x->given->approve(x->given->arg, r) != 0)
 		return x->console->fault.status;
+	/* A fetched copy has no such folder above it, so its own top has to be closed. */
+	if (*x->private_folder && x->sums.top == SUMS_PUBLIC && stat(x->private_folder, &st) == 0)
+		r->sums.top = x->sums.top = access_of(st.st_mode);
 	if (access(x->list, F_OK) != 0) /* another command may have written it during the hashing */
 		strcpy(r->made, x->list);
 	if (save(x, &r->hash) != 0)
