@@ -29,6 +29,7 @@ PATHS = """
 /v1/pieces/$large /v1/pieces/$nobodys /v1/line/$nobodys /v1/reach/$nobodys /v1/progress/$nobodys
 /v1/channel/$app_id /v1/channel/$nobodys /v1/releases/$app_id /v1/releases/$nobodys
 /v1/channels/0 /v1/announce /v1/withdraw /v1/health /v1/mirror /v1/coded/$same /v1/coded-files/$same
+/v1/privacy/$same
 """.split()
 FORMATS = {"Prometheus": "text/plain", "OpenMetrics": "application/openmetrics-text"}
 VARYING_LABELS = ("version", "id", "channel", "label")  # only whether a metric has them

@@ -47,7 +47,6 @@ static bool may_have_others(const struct wish *w, const struct addr *provider)
  * `most` bytes. Returns their number, and writes the request's body. */
 static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w, uint64_t most)
 {
-	const bool only_public = w->job->only_public;
 	size_t count = 0, len = 0;
 	uint64_t bytes = 0;
 
@@ -57,8 +56,6 @@ static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w
 		if (follows_line(b, w) != s->follows ||
 			(!s->follows && !is_candidate(b, w, &s->source->at)))
 			continue;
-		if (w->job->only_public != only_public)
-			break;
 		bytes += w->job->size != UINT64_MAX ? w->job->size : b->largest;
 		if (count > 0 && (bytes > most || w->start || wish_first(&s->wishes)->start))
 			break;
@@ -108,7 +105,6 @@ static void start_request(
 		.route = is_bulk ? "files" : NULL,
 		.post = is_bulk ? b->body : NULL,
 		.header = s->has_claim ? header : NULL,
-		.is_for_guest = w->job->only_public,
 		.least_rate = s->follows ? 0 : least_rate,
 		.is_bulky = is_bulk};
 	small_prepare(s, &ask);

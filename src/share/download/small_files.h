@@ -45,7 +45,6 @@ struct small_file {
 	uint64_t step;       /* its number in the release's order; the jobs are sorted by it */
 	struct old_file old; /* zeros: there is none */
 	unsigned privacy;    /* 0: everybody may read it; higher: fewer users may */
-	bool only_public;    /* if its copies are private, it is left to the caller */
 };
 
 struct small_files_conf {

@@ -104,6 +104,9 @@ void fetch_observe(struct fetch *f, const struct transfer *t, const char *file);
 int fetch_nobody_fault(
 	const struct lookup_answer *a, const uint8_t sha256[static 32], struct fault *f);
 
+/* Whether any provider has a public copy. A usual lookup hears only the first few. */
+bool fetch_has_public_copy(struct fetch *f, const uint8_t sha256[static 32]);
+
 /* Puts a file into the hash cache, if it still has the stamp that it had when it was verified. Set
  * is_new if this command has just created the file. No other process has then had time to map it
  * with mmap(), so it may be cached although its timestamps are very recent. */

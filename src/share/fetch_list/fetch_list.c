@@ -5,6 +5,7 @@
 
 #include "session/session.h"
 #include "share/fetch_list/summary.h"
+#include "share/peers/peer_tls.h"
 
 struct command {
 	const struct fetch_list_conf *conf;
@@ -135,8 +136,9 @@ static int run_dry(struct command *c)
 
 static int run_locked(struct command *c)
 {
-	/* No list says that its folder is inside a closed one, but then it is private itself. */
-	c->update.lacks_modes = !c->list.sums.is_index || !c->list.is_public;
+	/* A list may be older than the closed folder that it lies in, but then it is private. */
+	c->update.lacks_modes = !(c->list.sums.is_index && c->list.is_public) &&
+	                        peer_tls_state() != PASS_PLAIN;
 	saved_lists_read(&c->saved);
 	saved_lists_accept(&c->saved);
 	if (!update_plan(&c->update))

@@ -10,7 +10,10 @@
  * provider cannot send. The client asks again from there, and so learns why. STEP is the file's
  * number in the order in which all machines download a release.
  *
- * Only a provider whose last response had HEAD_FILES (peers/head.h) is asked like this.
+ * POST /v1/privacy/HASH takes the same body. Its response has one of the three letters below for
+ * each file.
+ *
+ * For files, only a provider whose last response had HEAD_FILES (peers/head.h) is asked like this.
  */
 #ifndef DHT_SHARE_LINE_BULK_H
 #define DHT_SHARE_LINE_BULK_H
@@ -21,6 +24,10 @@
 #define BULK_FILES_MAX 512 /* including the file that the path names */
 #define BULK_LINE_MAX  (64 + sizeof(" 18446744073709551615\n"))
 #define BULK_SIZE_LEN  8
+
+#define BULK_PUBLIC  'o' /* the provider has a copy that is open to guests */
+#define BULK_PRIVATE 'p' /* it has only private copies */
+#define BULK_ABSENT  '-'
 
 struct bulk_file {
 	uint8_t sha256[32];

@@ -348,8 +348,7 @@ static bool prepare(
 		return false;
 	if (ask->continues && !add_header(r, HEAD_CONTINUES ": yes"))
 		return false;
-	if ((pool->is_for_guest || ask->is_for_guest) && !ask->hop &&
-		!add_header(r, HEAD_GUEST ": yes"))
+	if (pool->is_for_guest && !ask->hop && !add_header(r, HEAD_GUEST ": yes"))
 		return false;
 	if (!set_headers(r, ask) || (is_ranged(ask) && !set_range(r)))
 		return false;

@@ -84,7 +84,6 @@ struct peer_ask {
 	bool closes;           /* do not keep the connection */
 	/* It continues an earlier request, so the provider does not count it in its metrics. */
 	bool continues;
-	bool is_for_guest; /* ask only for public copies, as the pool may for all its requests */
 
 	/* For the file. */
 	uint64_t first, end;     /* the range; end 0: up to the file's end */

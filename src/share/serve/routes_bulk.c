@@ -147,11 +147,10 @@ static void close_files(void *arg)
 	free(b);
 }
 
-/* Opens the first file of a request. If that fails, it answers the request and returns NULL. */
-static struct bulk *open_files(const struct routes *routes, struct http_request *r,
+/* Reads which files a request names. If that fails, it answers the request and returns NULL. */
+static struct bulk *read_request(const struct routes *routes, struct http_request *r,
 	const char *hash, const char *lines, size_t len)
 {
-	const char *header = http_header(r, LINE_HEADER);
 	struct bulk *b = calloc(1, sizeof(*b));
 
 	if (!b) {
@@ -169,10 +168,22 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	b->room = UINT64_MAX;
 	b->asker = routes_asker(routes, r);
 	b->asker.memo = &b->memo;
+	return b;
+}
+
+/* Like read_request(), but also opens the first file. */
+static struct bulk *open_files(const struct routes *routes, struct http_request *r,
+	const char *hash, const char *lines, size_t len)
+{
+	const char *header = http_header(r, LINE_HEADER);
+	struct bulk *b = read_request(routes, r, hash, lines, len);
+
+	if (!b)
+		return NULL;
 	b->counts = routes->counts;
 	b->has_claim = header && line_read_claim(header, &b->claim);
 	b->files[0].step = b->claim.step;
-	status = open_next(b, true, http_header(r, HEAD_CONTINUES) ? ROUTES_CONTINUES : 0);
+	unsigned status = open_next(b, true, http_header(r, HEAD_CONTINUES) ? ROUTES_CONTINUES : 0);
 	if (status == 200)
 		return b;
 	if (!b->has_claim)
@@ -218,6 +229,26 @@ void routes_bulk(const struct routes *routes, struct http_request *r, const char
 
 	if (b)
 		answer_stream(routes, r, &(struct http_stream){read_files, close_files, b}, NULL);
+}
+
+void routes_privacy(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	char letters[BULK_FILES_MAX + 1] = "";
+	size_t len;
+	const char *body = http_body(r, &len);
+	struct bulk *b = read_request(routes, r, rest, body, len);
+
+	if (!b)
+		return;
+	for (size_t i = 0; i < b->count; i++) {
+		const struct opened file = routes_open(&b->asker, b->files[i].sha256, ROUTES_JUDGE);
+		letters[i] = file.is_private ? BULK_PRIVATE
+		             : file.fd >= 0  ? BULK_PUBLIC
+		                             : BULK_ABSENT;
+		fd_close(file.fd);
+	}
+	routes_text(r, 200, letters);
+	close_files(b);
 }
 
 /* Sends only this range of the open file, and not its size. Returns false if the file is shorter.

@@ -25,6 +25,14 @@ struct item *item_first_wanted(struct item *it)
 	return first;
 }
 
+struct dht_hash item_hash(const struct item *it)
+{
+	struct dht_hash hash = {.len = sizeof(it->entry->sha256)};
+
+	memcpy(hash.bytes, it->entry->sha256, hash.len);
+	return hash;
+}
+
 void item_give_up(struct item *it, const struct fault *f)
 {
 	free(it->why);

@@ -23,6 +23,9 @@ enum item_state {
 	ITEM_PLACED, /* it is at its final path; its mode may still be wrong */
 };
 
+/* What is known of a file's copies: nobody has announced one, all are private, or one is public. */
+enum item_privacy : uint8_t { ITEM_UNKNOWN, ITEM_NOWHERE, ITEM_PRIVATE, ITEM_PUBLIC };
+
 struct item {
 	const struct sums_entry *entry;
 	struct item *twin; /* the next file with the same hash */
@@ -37,16 +40,15 @@ struct item {
 	uint8_t losses;  /* how often others have changed it during this fetch */
 
 	/* Lengths of prefixes of the entry's path, each including its trailing slash. */
-	uint16_t near_len;       /* the deepest folder that exists */
-	uint16_t stage_len;      /* the folder that contains its stage */
-	uint8_t disk;            /* the index of its file system in `disks` */
-	enum sums_access hidden; /* who may look into its stage */
-	bool is_in_private;      /* the list has it in a private folder */
-	bool has_private_source; /* with update.lacks_modes, in the first item with this hash */
-	bool was_fetched;        /* likewise: fetch_file() has told whether its source is private */
-	bool is_world_readable;  /* the file at its path was world-readable at the last check */
-	mode_t old_mode;         /* of the existing file or folder at its path; 0: there is none */
-	uint64_t old_size;       /* the disk space of that existing file */
+	uint16_t near_len;         /* the deepest folder that exists */
+	uint16_t stage_len;        /* the folder that contains its stage */
+	uint8_t disk;              /* the index of its file system in `disks` */
+	enum sums_access hidden;   /* who may look into its stage */
+	bool is_in_private;        /* the list has it in a private folder */
+	enum item_privacy privacy; /* with update.lacks_modes, in the first item with this hash */
+	bool is_world_readable;    /* the file at its path was world-readable at the last check */
+	mode_t old_mode;   /* of the existing file or folder at its path; 0: there is none */
+	uint64_t old_size; /* the disk space of that existing file */
 	/* The path of a file in the folder that has the wanted contents under another name, or
 	 * NULL. It is set only in the first item with this hash. */
 	char *source;
@@ -70,6 +72,8 @@ bool item_has_failed(const struct item *it);
 /* Items with the same hash form a group. If `it` is the first of its group, returns the group's
  * first item that is still wanted. Otherwise, or if none is wanted, returns NULL. */
 struct item *item_first_wanted(struct item *it);
+
+struct dht_hash item_hash(const struct item *it);
 
 void item_give_up(struct item *it, const struct fault *f);
 

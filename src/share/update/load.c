@@ -37,7 +37,8 @@ struct loader {
 /* Whether this attempt tries to get the item's group. */
 static bool is_due(const struct loader *l, struct item *it)
 {
-	return item_first_wanted(it) && (!l->to || (it >= l->from && it < l->to));
+	return item_first_wanted(it) && (!l->to || (it >= l->from && it < l->to)) &&
+	       !update_lacks_privacy(l->update, it);
 }
 
 static void on_note(void *arg, const char *line)
@@ -205,30 +206,12 @@ static void on_progress(void *arg, uint64_t bytes, const struct addr *from)
 	fetcher_report(l->update->fetcher, bytes, at);
 }
 
-static struct dht_hash hash_of(const struct sums_entry *e)
-{
-	struct dht_hash hash = {.len = sizeof(e->sha256)};
-
-	memcpy(hash.bytes, e->sha256, sizeof(e->sha256));
-	return hash;
-}
-
-static void note_batched(struct item *first, enum small_files_result result)
+static void give_up_unannounced(struct item *first)
 {
 	struct fault f = {};
 
-	first->batched = result;
-	if (result != SMALL_NOBODY)
-		return;
 	fetch_nobody_fault(&(struct lookup_answer){}, first->entry->sha256, &f);
 	give_up_all(first, &f);
-}
-
-static bool any_follows_source(const struct update *u, const struct item *first)
-{
-	while (first && !update_follows_source(u, first))
-		first = first->twin;
-	return first;
 }
 
 static struct small_file job_for(struct loader *l, struct item *first)
@@ -240,8 +223,7 @@ static struct small_file job_for(struct loader *l, struct item *first)
 		.size = first->entry->size,
 		.step = step_of(l->update, first, 0),
 		.old = old_files_find(&l->old, it),
-		.privacy = old_files_privacy(&l->old, it),
-		.only_public = any_follows_source(l->update, first)};
+		.privacy = old_files_privacy(&l->old, it) + (first->privacy == ITEM_PRIVATE)};
 }
 
 static void fetch_small(struct loader *l)
@@ -269,8 +251,11 @@ static void fetch_small(struct loader *l)
 		err = small_files_fetch(&conf, jobs, count);
 		fetch->download.was_answered |= err == 0 || u->fetcher->bytes > 0;
 	}
-	for (size_t i = 0; i < count; i++)
-		note_batched(jobs[i].arg, jobs[i].result);
+	for (size_t i = 0; i < count; i++) {
+		struct item *first = jobs[i].arg;
+		if ((first->batched = jobs[i].result) == SMALL_NOBODY)
+			give_up_unannounced(first);
+	}
 	free(jobs);
 	if (err != 0)
 		connect_fault(fetch->session, err);
@@ -282,7 +267,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 {
 	struct update *u = l->update;
 	struct fetch *fetch = &u->fetcher->fetch;
-	struct dht_hash hash = hash_of(first->entry);
+	struct dht_hash hash = item_hash(first);
 	struct dest_access access;
 	const char *path = fetch->dest.name;
 	struct item *it;
@@ -294,8 +279,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 			continue;
 		}
 		u->fetcher->loading = it->entry->name;
-		const struct fetch_order order = {&hash, path, .access = &access,
-			.has_mode = !update_follows_source(u, it),
+		const struct fetch_order order = {&hash, path, .access = &access, .has_mode = true,
 			.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size,
 			.old = old_files_find(&l->old, it)};
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
@@ -310,9 +294,6 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 			}
 			return;
 		}
-		first->has_private_source |= fetch->dest.is_private ||
-		                             fetch->download.answer.is_private;
-		first->was_fetched = !fetch->is_reused;
 		uint64_t size = update_arrived(u, it, fetch->stamp);
 		*(fetch->is_reused ? &u->reused : &u->fetcher->bytes) += size;
 		l->line.had += size;
@@ -356,6 +337,10 @@ static bool find_provider(struct update *u, struct item *first, const struct add
 		fetch->unanswered = lookup_wait(fetch->download.lookup, &wish, &answer);
 	if (fetch->unanswered)
 		connect_fault(fetch->session, fetch->unanswered);
+	if (answer.count > 0 && update_lacks_privacy(u, first))
+		first->privacy = !answer.is_private || fetch_has_public_copy(fetch, wish.sha256)
+		                         ? ITEM_PUBLIC
+		                         : ITEM_PRIVATE;
 	if (fetch->unanswered || answer.count > 0)
 		return answer.count > 0;
 	fetch_nobody_fault(&answer, first->entry->sha256, &f);
@@ -396,7 +381,7 @@ bool update_await_providers(struct update *u)
 				continue;
 			missing.is_sample = missing.count == WAIT_SAMPLE;
 			if (!missing.is_sample)
-				hashes[missing.count++] = hash_of(it->entry);
+				hashes[missing.count++] = item_hash(it);
 			else if (u->fetcher->await.left_ms > 0)
 				break;
 		}
@@ -424,14 +409,31 @@ static struct wait_files find_missing(struct loader *l, struct dht_hash hashes[s
 	count = missing.is_sample ? WAIT_SAMPLE : count;
 	for (it = u->items; it < end && missing.count < count; it++)
 		if (it >= l->from && item_first_wanted(it))
-			hashes[missing.count++] = hash_of(it->entry);
+			hashes[missing.count++] = item_hash(it);
 	l->to = missing.is_sample ? it : NULL;
 	return missing;
+}
+
+/* A file is not downloaded until it is known whether it is private. */
+static void learn_privacy(const struct loader *l)
+{
+	struct update *u = l->update;
+	const size_t from = l->to ? (size_t)(l->from - u->items) : 0;
+	const size_t to = l->to ? (size_t)(l->to - u->items) : u->count;
+
+	update_ask_privacy(u, from, to);
+	for (struct item *it = u->items + from; it < u->items + to && u->fault->status == 0; it++)
+		if (update_lacks_privacy(u, it) && it->privacy == ITEM_NOWHERE &&
+			!u->fetcher->fetch.unanswered)
+			give_up_unannounced(it);
+		else if (update_lacks_privacy(u, it))
+			(void)find_provider(u, it, &(struct addr){});
 }
 
 /* A sample needs no line: if a file of it arrives, an attempt for all files follows. */
 static void load_files(struct loader *l)
 {
+	learn_privacy(l);
 	if (!l->to)
 		join_line(l);
 	old_files_init(&l->old, l->update);

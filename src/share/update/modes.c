@@ -4,8 +4,6 @@
 #include <unistd.h>
 
 #include "cli/console.h"
-#include "folder/privacy.h"
-#include "share/peers/peer_tls.h"
 #include "share/update/update_impl.h"
 
 const mode_t update_denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
@@ -40,12 +38,18 @@ bool update_follows_source(const struct update *u, const struct item *it)
 	       !it->is_in_private;
 }
 
-void update_note_source(struct update *u, const struct item *it, mode_t mode)
+void update_note_source(struct update *u, const struct item *it, bool is_private)
 {
-	if (!u->lacks_modes || privacy_is_open(mode) || peer_tls_state() == PASS_PLAIN)
-		return;
-	struct item *first = update_find_hash(u, it->entry->sha256);
-	first->has_private_source |= !first->was_fetched;
+	struct item *first = u->lacks_modes ? update_find_hash(u, it->entry->sha256) : NULL;
+
+	if (first && is_private && first->privacy != ITEM_PUBLIC)
+		first->privacy = ITEM_PRIVATE;
+}
+
+bool update_has_private_source(const struct update *u, const struct item *it)
+{
+	return update_follows_source(u, it) &&
+	       update_find_hash(u, it->entry->sha256)->privacy == ITEM_PRIVATE;
 }
 
 struct dest_access update_access(struct update *u, const struct item *it)
@@ -58,9 +62,11 @@ struct dest_access update_access(struct update *u, const struct item *it)
 		(void)dest_access_like(&a, folder, name);
 	}
 	add_listed(u, it, &a);
-	if (update_follows_source(u, it) &&
-		update_find_hash(u, it->entry->sha256)->has_private_source)
-		dest_access_close(&a, u->target->path, 0666);
+	if (!update_has_private_source(u, it))
+		return a;
+	/* If the list calls the file public, a strict umask is enough, and its group may stay. */
+	dest_access_close(&a, u->target->path, 0666 & ~(u->sums->is_index ? u->umask : 0));
+	a.denied |= S_IRWXO; /* a default ACL overrides the umask */
 	return a;
 }
 

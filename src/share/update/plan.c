@@ -447,6 +447,7 @@ bool update_plan(struct update *u)
 	update_note_stage(u, HIDDEN_STAGE "/");
 	if (!plan_items(u, false))
 		return false;
+	update_ask_privacy(u, 0, u->count);
 	update_resume_all(u);
 	return u->fault->status == 0;
 }

@@ -8,6 +8,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "folder/privacy.h"
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
 
@@ -243,7 +244,7 @@ static void copy_to_group(struct update *u, struct item *first, int fd)
 		return;
 	uint64_t size = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
 	if (size > 0)
-		update_note_source(u, first, st.st_mode);
+		update_note_source(u, first, !privacy_is_open(st.st_mode));
 	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
 		if (!item_is_wanted(it) ||
 			(it->entry->size != size && it->entry->size != SUMS_NO_SIZE))
@@ -262,8 +263,8 @@ static void copy_from(struct update *u, struct item *first, enum source end)
 {
 	for (enum source which = 0; which < end && item_first_wanted(first); which++) {
 		int fd = open_source(u, first, which);
-		first->has_private_source |= which == SOURCE_SHARE && fd >= 0 &&
-		                             u->reuse.is_private;
+		update_note_source(
+			u, first, which == SOURCE_SHARE && fd >= 0 && u->reuse.is_private);
 		copy_to_group(u, first, fd);
 	}
 }

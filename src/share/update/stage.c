@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "folder/privacy.h"
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
 
@@ -34,7 +35,7 @@ void update_resume(struct update *u, struct item *it)
 	int fd = beneath_open_file(u->target->top, path, &st);
 	if (fd < 0)
 		return;
-	update_note_source(u, it, st.st_mode);
+	update_note_source(u, it, !privacy_is_open(st.st_mode));
 	const struct dest_access access = update_access(u, it);
 	/* Another user could change the file after it is verified. */
 	if ((st.st_uid == geteuid() || (access.is_like && st.st_uid == access.uid)) &&

@@ -4,6 +4,7 @@
  * removes an old name only if that is in the way of a new one.
  *
  *     plan.c     compares each entry with the folder; modes.c and aliases.c help with that
+ *     privacy.c  asks which files are private, if the list does not say
  *     room.c     compares the total with the free space
  *     reuse.c    copies the missing files that this machine has
  *     load.c     downloads the others, as deltas against what old_files.h picks
@@ -189,6 +190,9 @@ int update_missing_fault(const struct update *u, struct fault *f);
  * earlier fetch has left partial files or stages, or a disk had to be tested for whether it keeps
  * modes. */
 bool update_has_traces(const struct update *u);
+
+/* Whether the file is private only because its source is; see update.lacks_modes. */
+bool update_has_private_source(const struct update *u, const struct item *it);
 
 /* Returns the first of the files with this hash, or NULL. */
 struct item *update_find_hash(const struct update *u, const uint8_t sha256[static 32]);

@@ -53,8 +53,15 @@ struct dest_access update_access(struct update *u, const struct item *it);
 /* Whether the item's file is only as public as its source; see update.lacks_modes. */
 bool update_follows_source(const struct update *u, const struct item *it);
 
-/* Records the mode of a local file from which the item is made; see update.lacks_modes. */
-void update_note_source(struct update *u, const struct item *it, mode_t mode);
+/* Records a local file from which the item is made. It counts unless a provider has a public one.
+ */
+void update_note_source(struct update *u, const struct item *it, bool is_private);
+
+/* Whether the group is wanted, and it has yet to be found out whether its source is private. */
+bool update_lacks_privacy(const struct update *u, struct item *first);
+
+/* Asks the providers about such groups in this range of items. */
+void update_ask_privacy(struct update *u, size_t from, size_t to);
 
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
 bool update_has_mode(struct update *u, const struct item *it, const struct stat *st);
