@@ -183,14 +183,17 @@ static json_t *fetch_one(
 	struct console *c = &f->session->console;
 	const struct verify *verify = &f->download.verify;
 	uint64_t before = f->download.transferred;
-	const struct fetch_order order = {
-		hash, given->to, .url = given->from ? &given->origin : NULL};
+	const struct fetch_order order = {hash, given->to,
+		.url = given->from ? &given->origin : NULL, .has_mode = given->from != NULL};
 	struct stat st;
 
 	f->download.no_delta = (struct no_delta){};
 	if (wait_fetch(await, &order) != 0)
 		return NULL;
 	progress_tell_no_delta(c, &f->download.no_delta);
+	if (f->is_private)
+		console_note(
+			c, "%s is private, because no machine has a public copy", f->dest.name);
 	if (is_index(f->dest.path))
 		console_note(c, "%s is only the list of a folder: to get its files, use --list",
 			f->dest.name);

@@ -320,8 +320,11 @@ static void hide(struct dest *dest)
 
 	if (dest->is_apart || fstat(dest->fd, &st) != 0)
 		return;
-	dest->is_private |= dest->may_be_private && st.st_size > 0 && !privacy_is_open(st.st_mode);
 	struct dest_access access = access_of(dest);
+	/* A new file keeps the mode of its partial file anyway, which the umask may have closed. */
+	dest->is_private |= dest->may_be_private && access.is_like && st.st_size > 0 &&
+	                    !privacy_is_open(st.st_mode);
+	access = access_of(dest);
 	access.uid = st.st_uid;
 	access.mode = (access.mode & 0644) | 0600;
 	access.kind = DEST_ANY;

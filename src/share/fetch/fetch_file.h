@@ -44,7 +44,7 @@ struct fetch_order {
 	/* The owner and mode that the file is to get. NULL: copy owner, mode and ACL from the file
 	 * that is replaced. */
 	const struct dest_access *access;
-	/* A list has said whether the file is private. Otherwise it is as private as its source. */
+	/* A list or a URL is the file's source. Otherwise it is private if all its copies are. */
 	bool has_mode;
 	/* The size that a list gives for the file; 0: not known. A provider that reports another
 	 * size is refused. */
@@ -75,8 +75,9 @@ struct fetch {
 	struct passing passing;
 	struct dest dest;            /* the paths of the last file */
 	bool is_judged, begins_anew; /* see must_close() */
-	int watcher;    /* inotify, to see other processes write to the partial file; or -1 */
-	bool is_reused; /* the last file was copied from this machine (reuse.h) */
+	bool is_private; /* the last file has only private copies, and no order.has_mode */
+	int watcher;     /* inotify, to see other processes write to the partial file; or -1 */
+	bool is_reused;  /* the last file was copied from this machine (reuse.h) */
 	/* The last file's stamp at the time it was verified. Zeros if another process may have
 	 * written to the file. */
 	struct stamp stamp;

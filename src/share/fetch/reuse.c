@@ -180,7 +180,7 @@ void reuse_release(struct reuse *r, int folder, const char *name)
 		if (file < 0)
 			file = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 		if (local_user_of(fd) == geteuid())
-			(void)lend_send(fd, file, r->is_private);
+			(void)lend_send(fd, file, true);
 		close(fd);
 	}
 	fd_clear(&file);

@@ -29,8 +29,7 @@ struct reuse {
 	uint64_t rate;             /* the fetch's rate limit, or 0 */
 	int share;                 /* the connection to it, or -1 */
 	int claim;                 /* the listening socket, or -1 */
-	/* Whether the file that was borrowed last is private; set it before reuse_release(). */
-	bool is_private;
+	bool is_private; /* the file that was lent last may be; one from a fetch always may */
 };
 
 /* Finds the dht share for a fetch to this path, which need not exist. */

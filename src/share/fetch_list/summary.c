@@ -29,6 +29,19 @@ static json_t *tell_missing(const struct update *u)
 	return list;
 }
 
+static void tell_private(const struct update *u)
+{
+	size_t count = 0;
+
+	for (const struct item *it = u->items; it < u->items + u->count; it++)
+		count += it->is_changed &&
+		         (it->entry->access != SUMS_PUBLIC || update_has_private_source(u, it));
+	if (count > 0)
+		console_note(u->fetcher->console,
+			"%s has got %zu private file%s, which other users cannot read",
+			u->target->path, count, count > 1 ? "s or folders" : " or folder");
+}
+
 int summary_of_update(const struct update *u, const struct leftovers *l)
 {
 	struct console *c = u->fetcher->console;
@@ -46,6 +59,7 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 		changed += it->is_changed;
 	}
 	json_t *list = tell_missing(u);
+	tell_private(u);
 	if (missing > 0 && u->is_staging && changed == 0)
 		console_note(c, "%s stays as it was: the next fetch goes on with what has arrived",
 			u->target->path);
