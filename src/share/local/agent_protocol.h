@@ -73,7 +73,8 @@ struct agent_mode {
 	uint8_t sha256[32];
 };
 
-/* A message of this one byte says that the file comes from other machines, under a guest's pass. */
+/* A message of this one byte says that the file comes to a guest from other machines, or from a URL
+ * without credentials. */
 #define AGENT_PUBLIC 'P'
 
 #define AGENT_ARRIVAL 'A'

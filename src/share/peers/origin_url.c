@@ -356,21 +356,31 @@ static bool trust_as_curl_does(CURL *curl)
 	       (!folder || curl_easy_setopt(curl, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
-/* Whether .netrc has an entry of its own for the URL's host. */
-static bool is_in_netrc(const char *url)
+static void find_netrc(char path[static PATH_MAX])
 {
 	const char *home = getenv("HOME"), *named = first_set("NETRC", NULL);
 	const struct passwd *user = named || (home && *home) ? NULL : getpwuid(geteuid());
+
+	home = user ? user->pw_dir : home;
+	snprintf(path, PATH_MAX, "%s%s", named ? named : home ? home : "", named ? "" : "/.netrc");
+}
+
+bool origin_url_may_log_in(const struct origin_url *o)
+{
+	char path[PATH_MAX];
+
+	find_netrc(path);
+	return o->may_expire || access(path, R_OK) == 0;
+}
+
+/* Whether .netrc has an entry of its own for the URL's host. */
+static bool is_in_netrc(const char *url)
+{
 	char path[PATH_MAX], before[256] = "", word[256] = "", *host = NULL;
 	CURLU *parsed = curl_url();
 	bool is_there = false;
 
-	home = user ? user->pw_dir : home;
-	snprintf(path, sizeof(path), "%s%s",
-		named  ? named
-		: home ? home
-		       : "",
-		named ? "" : "/.netrc");
+	find_netrc(path);
 	FILE *file = fopen(path, "re");
 	if (parsed && curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK)
 		(void)curl_url_get(parsed, CURLUPART_HOST, &host, 0);

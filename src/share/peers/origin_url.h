@@ -44,6 +44,9 @@ struct origin_url {
 	struct origin_url *o, const char *from, const struct opt_texts *headers, struct fault *f);
 void origin_url_fini(struct origin_url *o);
 
+/* Whether a request for the URL may carry credentials, also from .netrc or after a redirect. */
+bool origin_url_may_log_in(const struct origin_url *o);
+
 /* Writes scheme, host and port: "https://example.org:8443". False if it is not an HTTP(S) URL. */
 bool origin_url_name(const char *url, char out[static ORIGIN_URL_NAME_MAX]);
 

@@ -65,7 +65,8 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
 void upload_trust(struct upload *u);
 
 /* Records that this user downloads the part with a guest's pass. Other machines send a guest only
- * public files, so the part and its arrivals are public, whatever their modes. */
+ * public files, as does a URL without credentials, so the part and its arrivals are public,
+ * whatever their modes. */
 void upload_from_guest(struct upload *u, uid_t guest);
 
 /* Records the path of a small file that has just arrived. u: the part of its release. */
