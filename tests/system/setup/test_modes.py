@@ -415,7 +415,7 @@ def example(name, command, closed, sizes=(900, 1_100_000, *8 * [50_000])):
     return Case(name, command, folders, files, [Receiver() for _ in range(4)])
 
 
-class Bulk(ModesTest):
+class Examples(ModesTest):
     def test_small_private_files_travel_together(self):
         # Every other file is private. A request for each would take at least a packet.
         self.begin()
@@ -430,6 +430,15 @@ class Bulk(ModesTest):
             self.find_leaks(case)
             self.check_copies(case, self.others[0], case.receivers[0], process)
             self.assertFalse(self.wrong)
+
+    def test_a_guest_in_a_line_does_not_wait_for_a_head_that_refuses(self):
+        self.begin()
+        case, guest = example("refused", "sums", ["f0"]), Receiver(GUEST)
+        words = self.prepare_origin(case)
+        self.prepare_receiver(case, self.others[0], guest)
+        said = self.start_receiver(case, self.others[0], guest, words).communicate()[1]
+        self.assertRegex(said, "f0 is missing: .* the file is private")
+        self.assertNotIn("waiting", said)
 
     def packets(self):
         """How many packets the origin has received from other machines."""
