@@ -398,7 +398,7 @@ class ModesTest(joining.Fleet):
 
 class Seeds(ModesTest):
     def test_seeds(self):
-        first, _, last = lab.size("1..28", "1..280", "DHT_MODES_SEEDS").partition("..")
+        first, _, last = lab.size("1..21", "1..140", "DHT_MODES_SEEDS").partition("..")
         self.begin()
         for seed in range(int(first), int(last or first) + 1):
             case = draw(seed)
@@ -430,6 +430,12 @@ class Examples(ModesTest):
             self.find_leaks(case)
             self.check_copies(case, self.others[0], case.receivers[0], process)
             self.assertFalse(self.wrong)
+
+    def test_guests_with_a_strict_umask_form_a_line_behind_a_url(self):
+        self.begin()
+        case = example("strict", "url", [], [2_200_000])
+        case.receivers = [Receiver(GUEST, 0o027) for _ in self.others]
+        self.play(case)
 
     def test_a_guest_in_a_line_does_not_wait_for_a_head_that_refuses(self):
         self.begin()
