@@ -5,15 +5,7 @@
 #include <string.h>
 
 #include "folder/beneath.h"
-#include "folder/privacy.h"
 #include "sys/fd.h"
-
-enum sums_access exposure_of_mode(mode_t mode)
-{
-	if (privacy_is_open(mode))
-		return SUMS_PUBLIC;
-	return mode & (S_ISDIR(mode) ? S_IXGRP : S_IRGRP) ? SUMS_GROUP : SUMS_OWNER;
-}
 
 /* Whether x->folder is below x->top, and x->user may read each folder on the way. */
 static bool is_reached(const struct exposure *x)

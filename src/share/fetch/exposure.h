@@ -14,7 +14,7 @@
 #ifndef DHT_SHARE_FETCH_EXPOSURE_H
 #define DHT_SHARE_FETCH_EXPOSURE_H
 
-#include "list/sums.h"
+#include "list/sums_readers.h"
 #include "session/sharer.h"
 
 /* Caches the result for the folder of the last file that was checked. Initialize it with zeros. */
@@ -27,8 +27,5 @@ struct exposure {
 
 /* Whether the open file is in a shared folder, and dht share may read it. In doubt it is not. */
 bool exposure_is_served(struct exposure *x, int fd);
-
-/* Returns who may read a file, or enter a folder, that has this st_mode. */
-enum sums_access exposure_of_mode(mode_t mode);
 
 #endif

@@ -138,7 +138,7 @@ static bool may_be_old(const struct update *u, int fd, const struct stat *st)
 {
 	uint8_t sha256[32];
 
-	if (exposure_of_mode(st->st_mode) != SUMS_PUBLIC || (uint64_t)st->st_size > SUMS_BYTES_MAX)
+	if (sums_access_of(st->st_mode) != SUMS_PUBLIC || (uint64_t)st->st_size > SUMS_BYTES_MAX)
 		return false;
 	return exposure_is_served(&u->fetcher->fetch.exposure, fd) ||
 	       (file_hash(NULL, fd, NULL, &(struct file_reading){}, sha256, NULL) == 0 &&

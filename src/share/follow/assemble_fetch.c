@@ -41,7 +41,7 @@ static int open_current_list(void *exposure, const void *assemble_conf)
 	struct stat st;
 	int fd = beneath_open_file(conf->store->releases, mark.text, &st);
 
-	if (fd >= 0 && exposure_of_mode(st.st_mode) != SUMS_PUBLIC &&
+	if (fd >= 0 && sums_access_of(st.st_mode) != SUMS_PUBLIC &&
 		!exposure_is_served(exposure, fd))
 		fd_clear(&fd);
 	return fd;

@@ -63,13 +63,13 @@ static enum sums_access listed_access(const struct sums *sums, const char *name)
 /* The inner access by the modes on the disk, which the user may have changed. */
 static enum sums_access found_access(int top, const char *name, struct stat st)
 {
-	enum sums_access access = exposure_of_mode(st.st_mode);
+	enum sums_access access = sums_access_of(st.st_mode);
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s", name);
 	while (go_up(path)) {
 		bool is_there = fstatat(top, path, &st, AT_SYMLINK_NOFOLLOW) == 0;
-		access = stricter(access, is_there ? exposure_of_mode(st.st_mode) : SUMS_OWNER);
+		access = stricter(access, is_there ? sums_access_of(st.st_mode) : SUMS_OWNER);
 	}
 	return access;
 }
@@ -79,7 +79,7 @@ static enum sums_access inner_privacy(const struct old_files *o, const struct it
 	const struct update *u = o->update;
 	mode_t mode = S_ISREG(it->old_mode) ? update_mode(u, it, it->old_mode) : 0666 & ~u->umask;
 
-	return stricter(inner_access(o->base.sums, it->entry->name), exposure_of_mode(mode));
+	return stricter(inner_access(o->base.sums, it->entry->name), sums_access_of(mode));
 }
 
 unsigned old_files_privacy(const struct old_files *o, const struct item *it)
@@ -167,7 +167,7 @@ static bool may_use(
 	enum sums_access listed = listed_access(&o->base.former->sums, name);
 	enum sums_access found = found_access(o->base.former->folder->top, name, *st);
 	/* The umask alone makes no file of a list private. */
-	enum sums_access usual = exposure_of_mode(0666 & ~o->update->umask);
+	enum sums_access usual = sums_access_of(0666 & ~o->update->umask);
 	bool is_public = listed == SUMS_PUBLIC && found <= usual;
 	bool may_guess = found <= stricter(usual, o->base.former->sums.top) &&
 	                 found <= inner_privacy(o, it);

@@ -7,7 +7,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "folder/privacy.h"
 #include "sys/file_acl.h"
+
+enum sums_access sums_access_of(mode_t mode)
+{
+	if (privacy_is_open(mode))
+		return SUMS_PUBLIC;
+	return mode & (S_ISDIR(mode) ? S_IXGRP : S_IRGRP) ? SUMS_GROUP : SUMS_OWNER;
+}
 
 /* A name that is not private yet is as private as the list says. Nothing is opened, because the
  * owner of the folder may have made the name a link to a device. Returns whether it is there. */

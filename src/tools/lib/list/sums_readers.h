@@ -18,6 +18,9 @@ struct sums_readers {
 	char acl[4096];
 };
 
+/* Who may read the file, or enter the folder, that has this st_mode. */
+enum sums_access sums_access_of(mode_t mode);
+
 /* Fills in r from the permissions of the list's files below the open folder, and of the subfolders
  * that they are in. Set with_top to include the folder itself, which is needed if the list is saved
  * outside it. is_public is NULL, or says for each entry whether the caller has just seen that all

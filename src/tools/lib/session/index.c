@@ -14,7 +14,6 @@
 
 #include "base/exitcode.h"
 #include "base/sha256.h"
-#include "folder/privacy.h"
 #include "sys/fd.h"
 #include "sys/replace.h"
 #include "session/input.h"
@@ -102,13 +101,6 @@ static int take_link(struct index *x, const FTSENT *e, struct sums_entry *entry)
 	return sums_add(&x->sums, &link, &x->console->fault);
 }
 
-static enum sums_access access_of(mode_t mode)
-{
-	if (privacy_is_open(mode))
-		return SUMS_PUBLIC;
-	return mode & (S_ISDIR(mode) ? S_IXGRP : S_IRGRP) ? SUMS_GROUP : SUMS_OWNER;
-}
-
 /* Whether dht may replace this file by a list: it is missing, or dht has written it. */
 static bool is_own_list(const char *path)
 {
@@ -130,7 +122,7 @@ static bool is_bookkeeping(const struct index *x, const FTSENT *e, const char *n
 		return true;
 	if (is_folder)
 		return strcmp(name, "lost+found") == 0 && st->st_uid == 0 &&
-		       access_of(st->st_mode) == SUMS_OWNER;
+		       sums_access_of(st->st_mode) == SUMS_OWNER;
 	if (strcmp(name, SUMS_NAME) == 0 || strcmp(name, SUMS_OTHER_NAME) == 0 ||
 		strcmp(name, SUMS_PUBLISHED) == 0)
 		return is_own_list(e->fts_path);
@@ -239,13 +231,13 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 		if (x->given->is_release && (size_t)e->fts_number == x->sums.count &&
 			strcmp(e->fts_name, PYTHON_CACHE) == 0)
 			return 0;
-		entry.access = access_of(e->fts_statp->st_mode);
+		entry.access = sums_access_of(e->fts_statp->st_mode);
 		return (size_t)e->fts_number == x->sums.count || entry.access != SUMS_PUBLIC
 		               ? sums_add(&x->sums, &entry, f)
 		               : 0;
 	case FTS_F:
 		entry.kind = e->fts_statp->st_mode & S_IXUSR ? SUMS_EXECUTABLE : SUMS_FILE;
-		entry.access = access_of(e->fts_statp->st_mode);
+		entry.access = sums_access_of(e->fts_statp->st_mode);
 		x->files++;
 		if (!x->given->verifies)
 			take_cached(x, e, &entry);
@@ -277,7 +269,7 @@ static int visit_entry(void *index, FTSENT *e)
 		return take_found(x, e, name);
 	}
 	if (e->fts_info == FTS_D || e->fts_info == FTS_DP) {
-		x->sums.top = access_of(e->fts_statp->st_mode);
+		x->sums.top = sums_access_of(e->fts_statp->st_mode);
 		return 0;
 	}
 	return unreadable(x, x->folder, e->fts_errno ? e->fts_errno : ENOTDIR);
@@ -663,7 +655,7 @@ static int check_and_save(struct index *x, struct index_result *r)
 		return x->console->fault.status;
 	/* A fetched copy has no such folder above it, so its own top has to be closed. */
 	if (*x->private_folder && x->sums.top == SUMS_PUBLIC && stat(x->private_folder, &st) == 0)
-		r->sums.top = x->sums.top = access_of(st.st_mode);
+		r->sums.top = x->sums.top = sums_access_of(st.st_mode);
 	if (access(x->list, F_OK) != 0) /* another command may have written it during the hashing */
 		strcpy(r->made, x->list);
 	if (save(x, &r->hash) != 0)
