@@ -212,9 +212,7 @@ class Folders:
 
         for modes in {"e": 0o600}, {"e": 0o600, ".": 0o700}:
             self.update(release(), modes)
-            # dht fetch --list asks for the public files of a private list in separate requests.
-            is_alone = isinstance(self, FetchList) and "." not in modes
-            self.is_delta(self.update(release(), modes), is_alone)
+            self.is_delta(self.update(release(), modes), False)
 
     def test_unshared_it_must_be_public_and_as_the_list_has_brought_it(self):
         self.target = self.unshared
