@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A channel's records and labels, and the messages that carry them. Only what was signed is
+/* A channel's records, labels and grants, and the messages that carry them. Only what was signed is
  * accepted. */
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>
 
+#include "base/hex.h"
 #include "fuzz.h"
 #include "share/channel/history.h"
 #include "share/channel/message.h"
@@ -24,6 +25,33 @@ static void change_record(const struct channel *c, const uint8_t secret[static 6
 	assert(!record_read(&read, c, bytes, is_staged ? RECORD_LEN : RECORD_STAGED_LEN));
 }
 
+/* The same for a signer's record with its grant, and for the grant as a line of a history. */
+static void change_grant(const struct channel *c, const uint8_t owner[static 64], bool is_staged,
+	const uint8_t *data, size_t size)
+{
+	struct record own = {.sequence = 10007, .is_staged = is_staged, .grant.name = "ci"}, read;
+	uint8_t secret[64], bytes[RECORD_STAGED_LEN + sizeof(struct grant)];
+	size_t len = record_len(&own) + sizeof(own.grant);
+	struct history h = {.records[0].sequence = 10000, .count = 1};
+	char line[GRANT_LINE];
+	bool is_same = true;
+
+	crypto_sign_seed_keypair(own.grant.key, secret, (uint8_t[32]){1});
+	grant_sign(&own.grant, 1, c, owner);
+	record_sign(&own, c, secret);
+	memcpy(mempcpy(bytes, own.bytes, record_len(&own)), &own.grant, sizeof(own.grant));
+	for (size_t i = 0; i < len && i < size; i++) {
+		bytes[len - 1 - i] ^= data[i]; /* from the end, where the grant is */
+		is_same = is_same && data[i] == 0;
+	}
+	assert(record_read(&read, c, bytes, len) == is_same);
+	assert(!record_read(&read, c, bytes, record_len(&own)));
+	hex_encode(bytes + record_len(&own), sizeof(own.grant), line);
+	line[GRANT_LINE - 1] = '\n';
+	assert(history_read(&h, c, line, GRANT_LINE) ==
+		(memcmp(bytes + record_len(&own), &own.grant, sizeof(own.grant)) == 0));
+}
+
 /* The same for a label. The case of its hexadecimal digits does not matter. */
 static void change_label(
 	const struct channel *c, const uint8_t secret[static 64], const uint8_t *data, size_t size)
@@ -39,6 +67,15 @@ static void change_label(
 		assert(memcmp(&read.label, &own.label, sizeof(own.label)) == 0);
 }
 
+/* The corpus has the records 7 and 8, which is staged, and the record 10007 of the signer "ci". */
+static void check_record(const struct record *r)
+{
+	if (grant_exists(&r->grant))
+		assert(r->sequence == 10007 && !r->is_staged && strcmp(r->grant.name, "ci") == 0);
+	else
+		assert(r->sequence == 0 || r->sequence == (r->is_staged ? 8 : 7));
+}
+
 /* The corpus has the signed label "v7" for its record 7. */
 static void check_label(const struct record *r)
 {
@@ -49,9 +86,11 @@ static void read_history(const struct channel *c, const char *text, size_t size)
 {
 	struct history h = {};
 
-	history_read(&h, c, text, size);
+	(void)history_read(&h, c, text, size);
+	for (size_t i = 0; i < h.signers.count; i++)
+		assert(strcmp(h.signers.all[i].name, i == 0 ? "ci" : "oncall") == 0);
 	for (size_t i = 0; i < h.count; i++) {
-		assert(h.records[i].sequence == (h.records[i].is_staged ? 8 : 7));
+		check_record(&h.records[i]);
 		check_label(&h.records[i]);
 	}
 }
@@ -67,17 +106,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	crypto_sign_seed_keypair(key, secret, seed);
 	assert(channel_make(&channel, "model", key, &(struct fault){}) == 0);
-	/* The corpus has one signed record, with the number 7, and a staged one with the number 8.
-	 */
-	assert(!record_read(&r, &channel, data, size) || r.sequence == (r.is_staged ? 8 : 7));
+	if (record_read(&r, &channel, data, size))
+		check_record(&r);
+	change_grant(&channel, secret, size % 2 == 1, data, size);
 	change_record(&channel, secret, false, data, size);
 	change_record(&channel, secret, true, data, size);
 	change_label(&channel, secret, data, size);
 	read_history(&channel, size > 0 ? (const char *)data : "", size);
 	if (!message_read(&m, size > 0 ? (const char *)data : "", size, NULL))
 		return 0;
-	assert(m.state.record.sequence == 0 || m.state.record.sequence == 7);
-	assert(m.state.staged.sequence == 0 || m.state.staged.sequence == 8);
+	check_record(&m.state.record);
+	check_record(&m.state.staged);
 	check_label(&m.state.record);
 	check_label(&m.state.staged);
 	assert(!strchr(m.channel.name, '/') && m.channel.name[0] != '.');

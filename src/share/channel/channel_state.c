@@ -21,7 +21,7 @@ static bool may_stand_in(const struct record *before, const struct record *r)
 	bool is_rollback = record_has_list(r, before->previous) || record_has_list(r, r->previous);
 
 	return before->sequence < r->sequence && record_has_list(before, r->previous) &&
-	       !is_rollback;
+	       !is_rollback && !grant_has_ended(&before->grant, r->sequence);
 }
 
 static bool is_one_rollout(const struct record *a, const struct record *b)
@@ -46,6 +46,8 @@ static bool wins(const struct record *staged, const struct record *own, const st
  * publishers have chosen that number at once. */
 static bool has_just_ended(const struct channel_state *s)
 {
+	if (grant_has_ended(&s->staged.grant, s->record.sequence))
+		return false;
 	if (s->record.sequence == s->staged.sequence)
 		return record_has_list(&s->record, s->staged.previous);
 	return s->record.sequence == s->staged.sequence + 1;
@@ -95,7 +97,8 @@ const struct record *channel_state_to_run(
 	/* It has had its turn in this rollout, or in one that this rollout has replaced. */
 	bool is_ahead = current.sequence > n->record.sequence &&
 	                current.sequence <= n->staged.sequence;
-	bool is_untouched = n->staged.sequence != 0 && current.has_own_list;
+	bool keeps_list = n->staged.sequence != 0 || record_opens_term(&n->record);
+	bool is_untouched = keeps_list && current.has_own_list;
 
 	if (channel_state_has_turn(n, self))
 		return &n->staged;

@@ -10,7 +10,9 @@
  * record N promotes the release: all machines may then switch. The ordinary record N + 1 instead
  * reverts it; or, if N was itself a revert in batches, completes that revert. After the record N +
  * 1, machines still pass the staged record on. From it, a machine that never left the right list
- * can tell that it has nothing to do.
+ * can tell that it has nothing to do. Nor has such a machine after a change of signers (grant.h).
+ *
+ * No record with a grant stays beside an ordinary record of a later term.
  */
 #ifndef DHT_SHARE_CHANNEL_CHANNEL_STATE_H
 #define DHT_SHARE_CHANNEL_CHANNEL_STATE_H

@@ -3,6 +3,8 @@
 
 #include "base/hex.h"
 
+static_assert(GRANTS_MAX * GRANT_LINE < HISTORY_RESPONSE_MAX, "the grants have to fit a response");
+
 /* Returns the index of the first record below this number. */
 static size_t first_below(const struct history *h, uint32_t sequence)
 {
@@ -24,9 +26,12 @@ uint32_t history_find_gap(const struct history *h)
 {
 	uint32_t number = h->records[0].sequence;
 
-	for (size_t i = 0; i < HISTORY_MAX; i++, number--)
+	for (size_t i = 0; i < HISTORY_MAX; i++, number--) {
 		if (i == h->count || h->records[i].sequence != number)
 			return number;
+		if (record_opens_term(&h->records[i]) && i + 1 < h->count)
+			number = h->records[i + 1].sequence + 1;
+	}
 	return 0;
 }
 
@@ -104,7 +109,7 @@ static bool update(struct record *own, const struct record *r)
 	return true;
 }
 
-bool history_add(struct history *h, const struct record *r)
+static bool insert(struct history *h, const struct record *r)
 {
 	size_t at = first_below(h, r->sequence);
 
@@ -117,6 +122,49 @@ bool history_add(struct history *h, const struct record *r)
 	memmove(h->records + at + 1, h->records + at, (h->count - at - 1) * sizeof(*r));
 	h->records[at] = *r;
 	return true;
+}
+
+/* Forgets the signers and their records, because this release belongs to a later term. */
+static void end_term(struct history *h, uint32_t sequence)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < h->count; i++)
+		if (!record_has_lapsed(&h->records[i], sequence))
+			h->records[kept++] = h->records[i];
+	h->count = kept;
+	h->signers.count = 0;
+}
+
+bool history_add(struct history *h, const struct record *r)
+{
+	uint32_t newest = h->records[0].sequence;
+
+	if (record_has_lapsed(r, newest))
+		return false;
+	if (grant_term_of(r->sequence) > grant_term_of(newest))
+		end_term(h, r->sequence);
+	int changes = insert(h, r);
+	return changes + history_add_signer(h, &r->grant) > 0;
+}
+
+bool history_add_signer(struct history *h, const struct grant *g)
+{
+	return grant_term(g) == grant_term_of(h->records[0].sequence) && grants_add(&h->signers, g);
+}
+
+void history_confirm(struct history *h, const struct channel *c, const uint8_t secret[static 64])
+{
+	for (struct record *r = h->records; r < h->records + h->count; r++) {
+		const struct label label = r->label;
+		if (!grant_has_key(&r->grant))
+			continue;
+		memset(r->grant.key, 0, sizeof(r->grant.key));
+		grant_sign(&r->grant, grant_term(&r->grant), c, secret);
+		record_sign(r, c, secret);
+		if (label.text[0])
+			label_sign(r, label.text, r->time_s, c, secret);
+	}
 }
 
 bool history_add_state(struct history *h, const struct channel_state *n)
@@ -135,6 +183,16 @@ static bool read_label(struct history *h, const struct channel *c, const char *l
 	return false;
 }
 
+/* Many machines send the same grants, so a known key is not verified again. */
+static bool read_grant(struct history *h, const struct channel *c, const char *line, size_t len)
+{
+	struct grant g;
+
+	return hex_decode(line, len, (uint8_t *)&g, sizeof(g)) == sizeof(g) &&
+	       !grants_find(&h->signers, g.key) && grant_is_valid(&g, c) &&
+	       history_add_signer(h, &g);
+}
+
 bool history_read(struct history *h, const struct channel *c, const char *text, size_t len)
 {
 	size_t changes = 0;
@@ -144,6 +202,8 @@ bool history_read(struct history *h, const struct channel *c, const char *text, 
 		len -= (size_t)(end + 1 - text);
 		if (record_parse(&r, c, text, (size_t)(end - text)))
 			changes += history_add(h, &r);
+		else if (read_grant(h, c, text, (size_t)(end - text)))
+			changes++;
 		else
 			changes += read_label(h, c, text, (size_t)(end - text));
 	}
@@ -155,8 +215,7 @@ size_t history_write(const struct history *h, uint32_t below, size_t most, char 
 	size_t len = 0;
 
 	for (size_t at = first_below(h, below); at < h->count && most-- > 0; at++) {
-		hex_encode(h->records[at].bytes, record_len(&h->records[at]), out + len);
-		len += 2 * record_len(&h->records[at]);
+		len += record_write(&h->records[at], out + len);
 		out[len++] = '\n';
 	}
 	out[len] = '\0';
@@ -175,4 +234,25 @@ size_t history_write_labelled(const struct history *h, uint32_t below, size_t mo
 	}
 	out[len] = '\0';
 	return len;
+}
+
+size_t history_write_signers(const struct history *h, char *out)
+{
+	size_t len = 0;
+
+	for (size_t i = 0; i < h->signers.count; i++) {
+		hex_encode((const uint8_t *)&h->signers.all[i], sizeof(struct grant), out + len);
+		len += GRANT_LINE;
+		out[len - 1] = '\n';
+	}
+	out[len] = '\0';
+	return len;
+}
+
+size_t history_write_all(const struct history *h, char out[static HISTORY_TEXT_MAX])
+{
+	size_t len = history_write(h, UINT32_MAX, h->signers.count > 0 ? 1 : 0, out);
+
+	len += history_write_signers(h, out + len);
+	return len + history_write_labelled(h, UINT32_MAX, HISTORY_MAX, out + len);
 }

@@ -8,31 +8,46 @@
  * highest first.
  *
  * Labels are lines too, which follow all records. A response has them only if HISTORY_LABELS
- * follows the request's number.
+ * follows the request's number. With HISTORY_SIGNERS there, it has only the grants of the newest
+ * term, which are lines as well.
+ *
+ * A removed key can still sign any files for its old numbers, and --rollback --to would sign those
+ * anew. So a history drops the records of signers when it hears of a later term, and keeps the
+ * copies that the owner has confirmed instead.
  */
 #ifndef DHT_SHARE_CHANNEL_HISTORY_H
 #define DHT_SHARE_CHANNEL_HISTORY_H
 
 #include "share/channel/channel_state.h"
 
-#define HISTORY_ROUTE  "releases"
-#define HISTORY_LABELS " labels"
-#define HISTORY_MAX    100 /* when full, the lowest number is dropped */
-#define HISTORY_PAGE   12
-#define HISTORY_LINE   (2 * RECORD_STAGED_LEN + 1)
-#define HISTORY_ENTRY  (HISTORY_LINE + LABEL_LINE) /* a record and its label */
+#define HISTORY_ROUTE   "releases"
+#define HISTORY_LABELS  " labels"
+#define HISTORY_SIGNERS " signers"
+#define HISTORY_MAX     100 /* when full, the lowest number is dropped */
+#define HISTORY_PAGE    12
+#define HISTORY_ENTRY   (RECORD_LINE + LABEL_LINE) /* a record and its label */
+
+/* The most bytes of lines in a request; and of a response or a whole history, with a NUL. */
+#define HISTORY_REQUEST_MAX  (HISTORY_PAGE * (2 * RECORD_STAGED_LEN + 1))
+#define HISTORY_RESPONSE_MAX (HISTORY_PAGE * HISTORY_ENTRY + 1)
+#define HISTORY_TEXT_MAX     ((HISTORY_MAX + 1) * HISTORY_ENTRY + GRANTS_MAX * GRANT_LINE + 1)
 
 /* Initialize it with zeros. */
 struct history {
 	struct record records[HISTORY_MAX]; /* highest number first */
 	size_t count;
+	struct grants signers; /* of the term of records[0] */
 };
 
 /* These return whether the history has changed. */
 bool history_add(struct history *h, const struct record *r);
 bool history_add_state(struct history *h, const struct channel_state *n);
+bool history_add_signer(struct history *h, const struct grant *g);
 
-/* Accepts any bytes, and skips each line that is no record or label of this channel. */
+/* Replaces the records of signers by copies that the owner confirms. secret: the owner's. */
+void history_confirm(struct history *h, const struct channel *c, const uint8_t secret[static 64]);
+
+/* Accepts any bytes, and skips each line that is no record, label or grant of this channel. */
 [[nodiscard]] bool history_read(
 	struct history *h, const struct channel *c, const char *text, size_t len);
 
@@ -42,7 +57,13 @@ size_t history_write(const struct history *h, uint32_t below, size_t most, char 
 /* Like history_write(), but also writes the labels of those records, after the records. */
 size_t history_write_labelled(const struct history *h, uint32_t below, size_t most, char *out);
 
-/* Returns the highest number that the history lacks, although it has room for it; or 0. */
+/* These write the grants, or the whole history, and a NUL. They return the length. The grants
+ * come early, because signers wait for them, behind one record that tells the reader their term. */
+size_t history_write_signers(const struct history *h, char *out);
+size_t history_write_all(const struct history *h, char out[static HISTORY_TEXT_MAX]);
+
+/* Returns the highest number that the history lacks, although it has room for it; or 0. The numbers
+ * that a change of signers has skipped do not count. */
 uint32_t history_find_gap(const struct history *h);
 
 const struct record *history_find(const struct history *h, uint32_t sequence);

@@ -16,6 +16,7 @@ struct history_fetch {
 	struct history history; /* the result is added to it */
 	size_t silent;          /* machines that could not be asked */
 	bool was_answered;      /* a machine has sent its history */
+	const uint8_t *wanted;  /* a signer's public key; or NULL */
 };
 
 /* Asks `at_once` machines, and then further ones while the history has a gap, because some may be
@@ -27,7 +28,14 @@ int history_fetch(struct history_fetch *f, struct dht *dht, size_t at_once);
  * history still has a gap. */
 int history_fetch_from(struct history_fetch *f, struct dht *dht, const struct fleet_view *v);
 
+/* Adds only the grants of the newest term in f->history. It asks all machines that have answered in
+ * a round of fleet.h, or until it has the grant of the key f->wanted. */
+void history_fetch_signers(struct history_fetch *f, const struct fleet_view *v);
+
 /* Sends the history to one machine's dht share. */
 void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to);
+
+/* Sends it to all machines that have answered in a round of fleet.h. */
+void history_fetch_spread(const struct history_fetch *f, const struct fleet_view *v);
 
 #endif

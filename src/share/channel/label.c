@@ -68,7 +68,8 @@ bool label_read(struct record *r, const struct channel *c, const char *line, siz
 
 	if (!parse(&other.label, line, len) || load_be32(head + AT_SEQUENCE) != r->sequence)
 		return false;
-	if (crypto_sign_verify_detached(head, bytes, signed_text(&other, c, bytes), c->key) != 0)
+	if (crypto_sign_verify_detached(
+		    head, bytes, signed_text(&other, c, bytes), record_public_key(r, c)) != 0)
 		return false;
 	return label_take(r, &other);
 }
@@ -93,7 +94,9 @@ static bool wins(const struct label *l, const struct label *own)
 
 bool label_take(struct record *own, const struct record *other)
 {
-	if (!other->label.text[0] || !record_is_release(own, other) ||
+	bool has_same_key = memcmp(own->grant.key, other->grant.key, sizeof(own->grant.key)) == 0;
+
+	if (!other->label.text[0] || !record_is_release(own, other) || !has_same_key ||
 		!wins(&other->label, &own->label))
 		return false;
 	own->label = other->label;

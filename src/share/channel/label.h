@@ -6,9 +6,10 @@
  * The signature is over "dht label 1", the channel's id, SEQUENCE, TIME, the release's list, and
  * TEXT. It is not a part of the record's bytes, because their format is fixed.
  *
- * In memory, a label is stored in a struct record. It applies to every record with the same number
- * and list. A release keeps its first label: of two labels, the one with the earlier time wins, and
- * at equal times the one whose text sorts first. No follower acts on a label.
+ * In memory, a label is stored in a struct record. It applies to every record with the same number,
+ * list and signing key, so whoever continues another's release signs the label again. A release
+ * keeps its first label: of two labels, the one with the earlier time wins, and at equal times the
+ * one whose text sorts first. No follower acts on a label.
  */
 #ifndef DHT_SHARE_CHANNEL_LABEL_H
 #define DHT_SHARE_CHANNEL_LABEL_H
@@ -36,7 +37,7 @@ bool label_is_text(const char *text);
 void label_sign(struct record *r, const char *text, uint64_t time_s, const struct channel *c,
 	const uint8_t secret[static 64]);
 
-/* Parses a label from any bytes. Stores it in r if the channel's key has signed it for this
+/* Parses a label from any bytes. Stores it in r if the key of r has signed it for this
  * release, and it wins over the label that r has. Returns whether it was stored. */
 [[nodiscard]] bool label_read(
 	struct record *r, const struct channel *c, const char *line, size_t len);
@@ -44,8 +45,8 @@ void label_sign(struct record *r, const char *text, uint64_t time_s, const struc
 /* Writes the record's label and a NUL, and returns the length; 0 if it has none. */
 size_t label_write(const struct record *r, char out[static LABEL_LINE]);
 
-/* Copies the label of `other` to `own`, if both are records of the same release and that label
- * wins. Returns whether it was copied. */
+/* Copies the label of `other` to `own`, if both are records of the same release and key, and that
+ * label wins. Returns whether it was copied. */
 bool label_take(struct record *own, const struct record *other);
 
 #endif

@@ -15,6 +15,8 @@
 #include "sys/replace.h"
 #include "sys/text_json.h"
 
+#define KNOWS_SIGNERS "knowsSigners"
+
 static const char *const command_names[COMMAND_STATES] = {[COMMAND_NONE] = "none",
 	[COMMAND_SUCCEEDED] = "succeeded",
 	[COMMAND_RUNNING] = "running",
@@ -36,7 +38,7 @@ static json_t *follower_json(const struct follower_status *f)
 
 	hex_encode(f->list, sizeof(f->list), list);
 	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, "
-			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
 		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
@@ -46,14 +48,15 @@ static json_t *follower_json(const struct follower_status *f)
 		"refuses", flag_json(f->refuses), "refusedRecord", number_json(f->refused.record),
 		"refusedTrial", number_json(f->refused.staged), "leftAlone",
 		flag_json(f->is_left_alone), "recordUnixSeconds", number_json(f->record_s),
-		"publicBytes", number_json(f->public_len), "powersOff", flag_json(f->powers_off));
+		"publicBytes", number_json(f->public_len), "powersOff", flag_json(f->powers_off),
+		KNOWS_SIGNERS, flag_json(f->knows_signers));
 }
 
 static json_t *record_json(const struct record *r)
 {
-	char text[2 * RECORD_STAGED_LEN + 1];
+	char text[RECORD_LINE];
 
-	hex_encode(r->bytes, record_len(r), text);
+	record_write(r, text);
 	return r->sequence ? json_string(text) : NULL;
 }
 
@@ -104,12 +107,14 @@ static json_t *message_json(const struct message *m)
 		"announced", flag_json(m->is_announced), "full", flag_json(m->is_full));
 }
 
-/* Releases the value. Beside a very long reason, there may be no room for the peers. */
+/* Releases the value. Beside a very long reason, there may be no room for the peers and labels. */
 static size_t write_value(json_t *all, char out[static MESSAGE_MAX])
 {
 	size_t len = all ? json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT) : 0;
 
 	if (len >= MESSAGE_MAX && json_object_del(all, "peers") == 0)
+		len = json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT);
+	if (len >= MESSAGE_MAX && json_object_del(all, "labels") == 0)
 		len = json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT);
 	json_decref(all);
 	len = len < MESSAGE_MAX ? len : 0;
@@ -119,7 +124,10 @@ static size_t write_value(json_t *all, char out[static MESSAGE_MAX])
 
 size_t message_write(const struct message *m, char out[static MESSAGE_MAX])
 {
-	return write_value(message_json(m), out);
+	json_t *all = message_json(m);
+
+	json_object_set_new(all, KNOWS_SIGNERS, json_true());
+	return write_value(all, out);
 }
 
 static bool is_sequence(json_int_t number)
@@ -157,6 +165,7 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.sequence = (uint32_t)sequence,
 		.is_once = json_is_true(json_object_get(value, "once")),
 		.is_gone = json_is_true(json_object_get(value, "gone")),
+		.knows_signers = json_is_true(json_object_get(value, KNOWS_SIGNERS)),
 		.takes_turns = json_is_true(json_object_get(value, "turns")),
 		.is_ready = json_is_true(json_object_get(value, "ready")),
 		.is_failing = json_is_true(json_object_get(value, "failing")),
@@ -247,6 +256,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 	m->is_announced = json_is_true(json_object_get(all, "announced"));
 	m->is_full = json_is_true(json_object_get(all, "full"));
 	m->has_follower = follower != NULL;
+	m->knows_signers = json_is_true(json_object_get(all, KNOWS_SIGNERS));
 	return (!at || addr_parse(at, 0, &m->at) == 0) &&
 	       (!follower || read_follower(&m->follower, follower));
 }

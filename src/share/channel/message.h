@@ -44,6 +44,7 @@ struct message {
 	bool has_follower;
 	struct follower_status follower;
 	struct message_peers peers;
+	bool knows_signers; /* its sender can verify grants; message_write() always says so */
 
 	/* From dht share. */
 	struct addr at;    /* the address that identifies its machine in verdicts; or port 0 */

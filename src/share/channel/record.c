@@ -7,7 +7,9 @@
 #include "base/hex.h"
 
 #define KEY_LEN  24
-#define TEXT_MAX (16 + 32 + RECORD_STAGED_LEN)
+#define TEXT_MAX (16 + 32 + RECORD_STAGED_LEN + sizeof(struct grant))
+
+static_assert(RECORD_SEQUENCE_MAX / GRANT_TERM_NUMBERS == GRANT_LAST_TERM);
 
 enum {
 	AT_SEQUENCE = crypto_sign_BYTES,
@@ -18,17 +20,22 @@ enum {
 	AT_PORT = 156
 };
 
+static size_t grant_len(const struct record *r)
+{
+	return grant_exists(&r->grant) ? sizeof(r->grant) : 0;
+}
+
 /* Writes what is signed, and returns its length. */
 static size_t signed_text(
 	const struct record *r, const struct channel *c, uint8_t out[static TEXT_MAX])
 {
 	const char *purpose = r->is_staged ? "dht trial 1" : "dht release 1";
-	size_t len = strlen(purpose), fields = record_len(r) - AT_SEQUENCE;
+	uint8_t *end = mempcpy(out, purpose, strlen(purpose));
 
-	memcpy(out, purpose, len + 1);
-	memcpy(out + len, c->id, sizeof(c->id));
-	memcpy(out + len + sizeof(c->id), r->bytes + AT_SEQUENCE, fields);
-	return len + sizeof(c->id) + fields;
+	end = mempcpy(end, c->id, sizeof(c->id));
+	end = mempcpy(end, r->bytes + AT_SEQUENCE, record_len(r) - AT_SEQUENCE);
+	end = mempcpy(end, &r->grant, grant_len(r));
+	return (size_t)(end - out);
 }
 
 void record_sign(struct record *r, const struct channel *c, const uint8_t secret[static 64])
@@ -49,15 +56,20 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
 
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len)
 {
-	struct record r = {.is_staged = len == RECORD_STAGED_LEN};
+	size_t appended = len > RECORD_STAGED_LEN ? sizeof(struct grant) : 0;
+	struct record r = {.is_staged = len == RECORD_STAGED_LEN + appended};
 	uint8_t text[TEXT_MAX];
 
-	if (len != record_len(&r))
+	if (len != record_len(&r) + appended)
 		return false;
-	memcpy(r.bytes, bytes, len);
-	if (crypto_sign_verify_detached(bytes, text, signed_text(&r, c, text), c->key) != 0)
-		return false;
+	memcpy(r.bytes, bytes, record_len(&r));
+	memcpy(&r.grant, bytes + record_len(&r), appended);
 	r.sequence = load_be32(r.bytes + AT_SEQUENCE);
+	if (appended != 0 && !(grant_covers(&r.grant, r.sequence) && grant_is_valid(&r.grant, c)))
+		return false;
+	if (crypto_sign_verify_detached(
+		    bytes, text, signed_text(&r, c, text), record_public_key(&r, c)) != 0)
+		return false;
 	r.time_s = load_be64(r.bytes + AT_TIME);
 	if (r.sequence == 0 || r.sequence > RECORD_SEQUENCE_MAX || r.time_s > INT64_MAX)
 		return false;
@@ -71,11 +83,18 @@ bool record_read(struct record *out, const struct channel *c, const uint8_t *byt
 
 bool record_parse(struct record *out, const struct channel *c, const char *text, size_t len)
 {
-	uint8_t bytes[RECORD_STAGED_LEN];
+	uint8_t bytes[RECORD_STAGED_LEN + sizeof(struct grant)];
 
 	/* If the text is not hex, hex_decode() returns a negative error. Cast to size_t, that is
 	 * not a valid length for a record, so record_read() refuses it. */
 	return record_read(out, c, bytes, (size_t)hex_decode(text, len, bytes, sizeof(bytes)));
+}
+
+size_t record_write(const struct record *r, char out[static RECORD_LINE])
+{
+	hex_encode(r->bytes, record_len(r), out);
+	hex_encode((const uint8_t *)&r->grant, grant_len(r), out + 2 * record_len(r));
+	return 2 * (record_len(r) + grant_len(r));
 }
 
 bool record_equal(const struct record *a, const struct record *b)
@@ -89,6 +108,8 @@ static bool wins_tie(const struct record *a, const struct record *b)
 
 	if (a->is_staged != b->is_staged)
 		return b->is_staged;
+	if (grant_has_key(&a->grant) != grant_has_key(&b->grant))
+		return grant_has_key(&b->grant);
 	if (a->time_s != b->time_s)
 		return a->time_s > b->time_s;
 	crypto_hash_sha256(x, a->bytes, record_len(a));

@@ -165,8 +165,9 @@ static struct traffic take_traffic(struct follower *follower, uint64_t list)
 	return traffic;
 }
 
-static void tell_switch(
-	struct follower *follower, const struct store_name *name, const struct store_name *folder)
+/* signer: NULL for the owner, or if it is not known. */
+static void tell_switch(struct follower *follower, const struct store_name *name,
+	const struct store_name *folder, const char *signer)
 {
 	const struct traffic traffic = take_traffic(follower, name->list);
 	struct console *c = &follower->session->console;
@@ -180,13 +181,14 @@ static void tell_switch(
 	if (console_json(c)) {
 		store_hash_list(&follower->store, folder, list);
 		render_event(c, NULL,
-			json_pack("{s:s, s:i, s:s, s:I, s:I, s:s*}", "channel",
+			json_pack("{s:s, s:i, s:s, s:I, s:I, s:s*, s:s*}", "channel",
 				follower->conf->channel.text, "sequence", (int)name->sequence,
 				"list", list, "bytes", (json_int_t)traffic.bytes,
 				"transferredBytes", (json_int_t)traffic.transferred,
-				"noDeltaReason", no_delta_text(&traffic.no_delta)));
+				"noDeltaReason", no_delta_text(&traffic.no_delta), "by", signer));
 	} else {
-		console_line(c, "%s/current is release %u", follower->store.path, name->sequence);
+		console_line(c, "%s/current is release %u%s%s", follower->store.path,
+			name->sequence, signer ? ", signed by " : "", signer ? signer : "");
 	}
 	fflush(c->out);
 }
@@ -221,7 +223,8 @@ struct steps_event follower_switch(struct follower *follower)
 	else if (store_save(store, &follower->own.state, f) == 0 &&
 		 store_note(store, course_before_switch(&follower->view.course, target), f) == 0 &&
 		 switch_current(follower, &name, &folder, f) == 0)
-		tell_switch(follower, &name, &folder);
+		tell_switch(follower, &name, &folder,
+			grant_exists(&target->grant) ? target->grant.name : NULL);
 	if (f->status == 0)
 		note_hidden(follower, name.sequence, follower->hidden_in_target);
 	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0};
@@ -244,7 +247,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	console_warn(&follower->session->console,
 		"release %u has failed in its turn: rolling back to release %u",
 		c->current.sequence, name.sequence);
-	tell_switch(follower, &name, &folder);
+	tell_switch(follower, &name, &folder, NULL);
 	return (struct steps_event){.kind = STEPS_WENT_BACK};
 }
 

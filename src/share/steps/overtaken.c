@@ -24,6 +24,8 @@ bool overtaken_goes_on(const struct overtaken *o, const struct record *release,
 {
 	if (!o->has_abandoned || release->is_staged || phase == OVERTAKEN_IDLE)
 		return false;
+	if (record_has_lapsed(release, o->history.records[0].sequence))
+		return false;
 	if (phase == OVERTAKEN_WHOLE && (is_stale || overtaken_needs_history(o)))
 		return false;
 	return history_find_gap(&o->history) < release->sequence &&

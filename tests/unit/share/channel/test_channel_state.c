@@ -169,6 +169,28 @@ static void a_rollback_and_what_replaces_it_leave_the_ordinary_release(void **)
 	assert_false(channel_state_leaves_record(&n));
 }
 
+static void no_record_of_a_signer_stays_after_its_term(void **)
+{
+	const struct grant grant = {.term = {0, 1}, .name = "ci"};
+	struct record before = release(19998, 'b', 'a');
+	struct channel_state n = {.staged = staged(19999, 'c', 1, &here)};
+
+	before.grant = n.staged.grant = grant;
+	assert_int_equal(stand_in(release(19999, 'c', 'b'), before), 19998);
+	assert_int_equal(stand_in(release(20001, 'c', 'b'), before), 0);
+	channel_state_merge(&n, &(struct channel_state){.record = release(20000, 'b', 'b')}, NULL);
+	assert_int_equal(n.staged.sequence, 0);
+}
+
+static void a_change_of_signers_switches_only_machines_with_other_files(void **)
+{
+	const struct channel_state n = {.record = release(10000, 'b', 'b')};
+
+	assert_null(channel_state_to_run(&n, &here, (struct channel_current){7, true}));
+	assert_ptr_equal(
+		channel_state_to_run(&n, &here, (struct channel_current){7, false}), &n.record);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -181,6 +203,8 @@ UNIT_MAIN()
 		cmocka_unit_test(the_goal_is_the_staged_release_until_that_is_aborted),
 		cmocka_unit_test(a_label_is_a_change_and_outlasts_its_record),
 		cmocka_unit_test(a_rollback_and_what_replaces_it_leave_the_ordinary_release),
+		cmocka_unit_test(no_record_of_a_signer_stays_after_its_term),
+		cmocka_unit_test(a_change_of_signers_switches_only_machines_with_other_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static void pages_carry_only_what_is_signed(void **)
 	static struct history h, copy;
 	const struct channel_state n = {
 		signed_record(4, false), signed_record(2, false), signed_record(5, true)};
-	char text[3 * HISTORY_LINE + 1];
+	char text[3 * RECORD_LINE + 1];
 
 	assert_true(history_add_state(&h, &n) && h.count == 3);
 	assert_false(history_add_state(&h, &n));

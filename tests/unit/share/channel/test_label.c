@@ -91,6 +91,21 @@ static void a_release_keeps_its_first_label(void **)
 	assert_false(replaces(own, labelled(6, 'a', "b", 8)));
 }
 
+static void a_label_needs_the_key_of_its_record(void **)
+{
+	const struct record owners = labelled(10001, 'a', "v1", 1);
+	struct record signers = {10001, .list = {'a'}}, read;
+	uint8_t signers_secret[64];
+	char line[LABEL_LINE];
+
+	crypto_sign_seed_keypair(signers.grant.key, signers_secret, (uint8_t[32]){1});
+	assert_false(label_take(&signers, &owners));
+	assert_false(label_read(&signers, &channel, line, label_write(&owners, line)));
+	read = signers;
+	label_sign(&signers, "v2", 1, &channel, signers_secret);
+	assert_true(label_read(&read, &channel, line, label_write(&signers, line)));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -98,6 +113,7 @@ UNIT_MAIN()
 		cmocka_unit_test(each_byte_is_signed_and_for_one_release),
 		cmocka_unit_test(not_even_the_key_can_sign_other_text),
 		cmocka_unit_test(a_release_keeps_its_first_label),
+		cmocka_unit_test(a_label_needs_the_key_of_its_record),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

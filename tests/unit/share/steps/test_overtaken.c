@@ -78,6 +78,19 @@ static void a_download_outlasts_the_history(void **)
 	}
 }
 
+static void the_release_of_a_removed_key_is_not_finished(void **)
+{
+	struct record release = {10001, .list = {1}};
+
+	/* The history is so long that it no longer has the change of signers. */
+	known = (struct overtaken){.has_abandoned = true};
+	for (uint8_t i = 2; i < 2 + HISTORY_MAX; i++)
+		history_add(&known.history, &(struct record){20000U + i, .list = {i}});
+	assert_true(overtaken_goes_on(&known, &release, OVERTAKEN_WHOLE, false));
+	release.grant = (struct grant){.term = {0, 1}, .key = {1}, .name = "ci"};
+	assert_false(overtaken_goes_on(&known, &release, OVERTAKEN_WHOLE, false));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -86,6 +99,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_first_a_staged_or_an_idle_download_ends),
 		cmocka_unit_test(a_switch_needs_all_records),
 		cmocka_unit_test(a_download_outlasts_the_history),
+		cmocka_unit_test(the_release_of_a_removed_key_is_not_finished),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -298,7 +298,7 @@ static void a_new_goal_ends_the_pause_and_a_label_does_not(void **)
 
 static void missed_records_are_fetched_as_history(void **)
 {
-	const struct history got = {{{.sequence = 5}}, 1};
+	const struct history got = {{{.sequence = 5}}, .count = 1};
 
 	begin();
 	publish(6, 'c');

@@ -66,7 +66,7 @@ static void an_old_release_is_not_switched_to_in_doubt(void **)
 
 static void an_old_release_waits_for_the_history(void **)
 {
-	const struct history got = {{{1, .list = {1}}}, 1};
+	const struct history got = {{{1, .list = {1}}}, .count = 1};
 
 	begin_with_gap();
 	does(step_succeeds(), "history");
