@@ -30,6 +30,8 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, aborted), 0, 0, NULL},
 	{"label", 0, OPT_TEXT, "TEXT", "name the release by its version or commit",
 		offsetof(struct publish_args, label), 0, 0, NULL},
+	{"signers", 0, OPT_TEXT, "FILE", "set the other keys that may publish",
+		offsetof(struct publish_args, signers), 0, 0, NULL},
 	{"first", 0, OPT_FLAG, NULL, "start at release 1 if the channel is new",
 		offsetof(struct publish_args, is_first), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T until all followers have switched",
@@ -48,6 +50,8 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
 	{"print-channel", 0, OPT_FLAG, NULL, "only print NAME@KEY; this needs no server",
 		offsetof(struct publish_args, prints_channel), 0, 0, NULL},
+	{"print-key", 0, OPT_FLAG, NULL, "only print your line for --signers",
+		offsetof(struct publish_args, prints_key), 0, 0, NULL},
 	NEIGHBOURS_OPTION(struct publish_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct publish_args, key_file), 0, 0, NULL},
@@ -163,7 +167,47 @@ static int check_batches(struct publication *p)
 static bool asks_for_release(const struct publish_args *given)
 {
 	return given->list || given->rolls_back || given->continued || given->aborted ||
-	       given->label || given->is_first || given->wait_ms;
+	       given->label || given->is_first || given->wait_ms || given->signers;
+}
+
+static bool only_prints(const struct publish_args *given)
+{
+	return given->prints_channel || given->prints_key;
+}
+
+static int check_printing(struct publication *p, const struct invocation *v)
+{
+	const char *option = p->given->prints_key ? "--print-key" : "--print-channel";
+
+	if (v->argc > 1 || asks_for_release(p->given)) {
+		fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"%s publishes nothing, so it takes no folder, and no option for a release",
+			option);
+		fault_hint(p->fault, "dht publish NAME %s [--signing-key FILE]", option);
+	} else if (p->given->prints_key && !grant_is_name(v->argv[0])) {
+		fault_set(p->fault, EXIT_USAGE, "usage",
+			"use up to 31 letters, digits and . _ -, other than '" GRANT_OWNER "'",
+			"'%.200s' cannot be the name of a signer", v->argv[0]);
+	}
+	return p->fault->status;
+}
+
+static int check_signers(struct publication *p, const struct invocation *v)
+{
+	const struct publish_args *given = p->given;
+
+	p->request.opens_term = true;
+	if (v->argc > 1 || given->continued || given->aborted || given->batch || given->label ||
+		given->is_first)
+		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"--signers takes no folder, --continue, --abort, --batch, --label or "
+			"--first");
+	if (given->rolls_back && !given->to)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"add --to N, with N from dht releases",
+			"with --signers, --rollback needs --to, because a removed key may have "
+			"chosen the previous release");
+	return 0;
 }
 
 static int check_args(struct publication *p, const struct invocation *v)
@@ -176,17 +220,16 @@ static int check_args(struct publication *p, const struct invocation *v)
 		return channel_missing("usage", p->fault);
 	if (!*v->argv[0])
 		return channel_missing("badChannel", p->fault);
-	if (given->prints_channel && (v->argc > 1 || asks_for_release(given)))
-		return fault_set(p->fault, EXIT_USAGE, "usage",
-			"dht publish NAME --print-channel [--signing-key FILE]",
-			"--print-channel publishes nothing, so it takes no folder, and no option "
-			"for a release");
+	if ((only_prints(given) && check_printing(p, v) != 0) ||
+		(given->signers && check_signers(p, v) != 0))
+		return p->fault->status;
 	if (v->argc > 1 && given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			"to choose a release, use --rollback --to N", ONE_SOURCE);
 	int options_for_files = (given->list != NULL) + given->rolls_back +
 	                        (given->continued != NULL) + (given->aborted != NULL);
-	if ((v->argc > 1) + options_for_files != 1 && !given->prints_channel)
+	bool keeps_files = given->signers && options_for_files == 0;
+	if ((v->argc > 1) + options_for_files != 1 && !only_prints(given) && !keeps_files)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			v->argc == 1 && options_for_files == 0
 				? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
@@ -227,7 +270,8 @@ static int find_channel(struct publication *p, const char *name)
 		if (channel_parse(&p->channel, name, p->fault) != 0 ||
 			signing_key_load(&p->key, path, c) != 0)
 			return p->fault->status;
-		if (memcmp(p->channel.key, p->key.public_key, sizeof(p->channel.key)) == 0)
+		/* Only the fleet knows whether another key is a signer's. */
+		if (!p->given->prints_channel || publication_is_by_owner(p))
 			return 0;
 		return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
 			"--signing-key names another", "the signing key is not that of %s",
@@ -238,7 +282,7 @@ static int find_channel(struct publication *p, const char *name)
 		channel_make(&p->channel, name, p->key.public_key, p->fault) != 0)
 		return p->fault->status;
 	if (p->is_key_new)
-		return p->given->prints_channel ? 0 : publication_check_namesake(p);
+		return only_prints(p->given) ? 0 : publication_check_namesake(p);
 	if (signing_key_load(&p->key, path, c) != 0)
 		return p->fault->status;
 	return channel_make(&p->channel, name, p->key.public_key, p->fault);
@@ -271,7 +315,8 @@ static int print_channel(struct publication *p, const char *name)
 	warn_of_shared_key(p);
 	if (!console_json(c))
 		console_line(c, "%s", p->channel.text);
-	return render_document(c, json_pack("{s:s}", "channel", p->channel.text), EXIT_DONE);
+	const char *field = p->given->prints_key ? "signer" : "channel";
+	return render_document(c, json_pack("{s:s}", field, p->channel.text), EXIT_DONE);
 }
 
 static void tell_published(const struct publication *p)
@@ -374,9 +419,10 @@ static int publish_run(const struct invocation *v)
 		.awaits_peers = true, .view.question.expected = p.given->expected};
 	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
-		find_channel(&p, v->argv[0]) != 0)
+		find_channel(&p, v->argv[0]) != 0 ||
+		(p.given->signers && publication_read_signers(&p) != 0))
 		status = p.fault->status;
-	else if (p.given->prints_channel)
+	else if (only_prints(p.given))
 		status = print_channel(&p, v->argv[0]);
 	else
 		status = connect_and_publish(&p, v->argv[0]);

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "share/commands.h"
 #include "share/known.h"
 #include "share/channel/history_fetch.h"
@@ -14,10 +15,13 @@
 
 struct releases_args {
 	const char *key_file;
+	bool lists_signers;
 	struct opt_texts neighbours;
 };
 
 static const struct opt options[] = {
+	{"signers", 0, OPT_FLAG, NULL, "list the other keys that may publish",
+		offsetof(struct releases_args, lists_signers), 0, 0, NULL},
 	NEIGHBOURS_OPTION(struct releases_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct releases_args, key_file), 0, 0, NULL},
@@ -46,6 +50,8 @@ static const struct column columns[] = {
 	{.key = "list", .title = "LIST", .only = OUTPUT_TABLE, .value = cell_short},
 	{.key = "list", .only = OUTPUT_PLAIN},
 	{.key = "state", .title = "STATE"},
+	{.key = "kind", .title = "KIND", .only = OUTPUT_TABLE},
+	{.key = "by", .title = "BY", .only = OUTPUT_TABLE},
 	{.key = "label", .title = "LABEL", .only = OUTPUT_TABLE},
 	{},
 };
@@ -56,6 +62,15 @@ static bool has_labels(const struct history *h)
 		if (h->records[i].label.text[0])
 			return true;
 	return false;
+}
+
+static const char *kind_of(const struct history *h, const struct record *r)
+{
+	static const char *const names[] = {[CHANGE_RELEASE] = "release",
+		[CHANGE_ROLLBACK] = "rollback",
+		[CHANGE_REVERT] = "revert"};
+
+	return record_opens_term(r) ? "signers" : names[history_classify(h, r).kind];
 }
 
 static json_t *releases_json(const struct history *h)
@@ -72,12 +87,32 @@ static json_t *releases_json(const struct history *h)
 			state = "earlier";
 		has_current = has_current || !r->is_staged;
 		json_object_set_new(row, "state", json_string(state));
+		json_object_set_new(row, "kind", json_string(kind_of(h, r)));
+		json_object_set_new(row, "by", json_string(record_signer(r)));
 		json_array_append_new(list, row);
 	}
 	return list;
 }
 
-static int show_releases(struct session *s, struct history_fetch *fetch)
+/* The lines are those of the file for dht publish --signers. */
+static int show_signers(struct console *c, const struct history_fetch *fetch)
+{
+	const struct grants *signers = &fetch->history.signers;
+	char key[2 * sizeof(signers->all->key) + 1];
+	json_t *list = json_array();
+
+	for (const struct grant *g = signers->all; g < signers->all + signers->count; g++) {
+		hex_encode(g->key, sizeof(g->key), key);
+		json_array_append_new(list, json_pack("{s:s, s:s}", "name", g->name, "key", key));
+		if (!console_json(c))
+			console_line(c, "%s@%s", g->name, key);
+	}
+	return render_document(c,
+		json_pack("{s:s, s:o}", "channel", fetch->channel->text, "signers", list),
+		EXIT_DONE);
+}
+
+static int show_releases(struct session *s, struct history_fetch *fetch, bool lists_signers)
 {
 	struct console *c = &s->console;
 	int err = history_fetch(fetch, s->dht, HISTORY_FETCH_MACHINES);
@@ -91,6 +126,8 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 	if (fetch->history.count == 0)
 		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
 			"nobody has a release of %s", fetch->channel->text);
+	if (lists_signers)
+		return show_signers(c, fetch);
 	struct column shown[countof(columns)] = {};
 	for (size_t i = 0; columns[i].key; i++)
 		if (strcmp(columns[i].key, "label") != 0 || has_labels(&fetch->history))
@@ -124,7 +161,8 @@ static int releases_run(const struct invocation *v)
 	if (known_widen(&known, v->argv[0], s, &near) != 0 ||
 		known_parse(&channel, v->argv[0], &known, CHANNEL_OWN, &s->console) != 0)
 		return f->status;
-	return show_releases(s, &(struct history_fetch){&channel, .near = &near});
+	return show_releases(
+		s, &(struct history_fetch){&channel, .near = &near}, given->lists_signers);
 }
 
 const struct subcommand cmd_releases = {
@@ -133,6 +171,7 @@ const struct subcommand cmd_releases = {
 	.operands_max = 1,
 	.summary = "list a channel's recent releases",
 	.notes = "STATE is current, earlier, trial (an unfinished release) or given-up.\n"
+		 "KIND is release, rollback, revert or signers. BY is the signer, or 'owner'.\n"
 		 "To restore a release by number or label: 'dht publish NAME --rollback --to N'.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),

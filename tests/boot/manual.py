@@ -47,6 +47,7 @@ OTHER_TESTS = {
        for section in ("Setting up", "Publishing a release", "The verdict", "Going back")},
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
+    ("doc/channels.md", "Signers"): "tests/boot/test_signers.py",
     ("doc/channels.md", "Who runs what"): "tests/boot/test_who_runs_what.py",
     ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
     **{("doc/applications.md", section): "tests/system/releases/test_ci_job.py"

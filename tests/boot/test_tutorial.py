@@ -70,8 +70,9 @@ class Tutorial(unittest.TestCase):
         self.type("curl", self.ci)
 
     def test_3_a_release_from_ci(self):
-        self.type("SIGNING_KEY=", self.ci)
-        self.ci.type("rm ~/.config/dht/signing.key")  # a job has only the variable
+        for part in ("--print-key", "--signers", "SIGNING_KEY="):
+            self.type(part, self.ci)
+        self.ci.type("rm ci.key ~/.config/dht/signing.key")  # a job has only the variable
         for part in ("index.html", "--batch", "curl"):
             self.type(part, self.ci)
 
@@ -91,7 +92,8 @@ class Tutorial(unittest.TestCase):
         self.type("dht releases", self.ci)
         for _ in range(2):  # a job that is retried
             status, printed = self.ci.type('echo "$SIGNING_KEY" | dht publish $channel --rollback '
-                                           '--to 4 --signing-key - --wait 2m', seconds=lab.BOOT)
+                                           '--to 10003 --signing-key - --wait 2m',
+                                           seconds=lab.BOOT)
             self.assertEqual(status, 0, printed)
             self.assertIn("Open from 8 to 6", self.ci.type("curl 192.0.2.21:8000")[1])
         self.type("--remove", self.webs[1])

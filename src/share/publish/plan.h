@@ -33,6 +33,7 @@ struct plan_request {
 	bool keeps_hold;      /* for --continue: a time-out before any turn does not revert */
 	uint32_t aborted;     /* the number of the release that --abort names; or 0 */
 	uint32_t aborted_tag; /* its record_files_tag(); or 0 */
+	bool opens_term;      /* for --signers */
 };
 
 enum plan_step {
@@ -74,6 +75,9 @@ uint32_t plan_find_rollback(const struct channel_state *s, const struct history 
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
+
+/* Returns the highest number that this plan may need, also for a revert. */
+uint32_t plan_highest_number(const struct plan *p);
 
 enum plan_refusal {
 	PLAN_ALLOWED,

@@ -107,6 +107,11 @@ static int refuse_second(struct publication *p, const struct history *h)
 		/* The history has been lost, but the record names those files. */
 		hex_encode(list, sizeof(no_list), stpcpy(other, "--list "));
 	}
+	if (record_opens_term(newest))
+		fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"nothing is changed, because release %u has changed the signers, and names "
+			"no way back",
+			newest->sequence);
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL, "nothing is changed, because release %u %s",
 		newest->sequence,
 		can_undo ? "may be a rollback itself: dht cannot tell that from files that were "
@@ -187,8 +192,10 @@ int publication_choose_rollback(struct publication *p)
 	uint32_t number = p->to ? p->to : find_number(&fetch.history, p->list.bytes);
 	if (number == 0)
 		return 0;
-	strcpy(p->label, history_find(&fetch.history, number)->label.text);
-	console_note(&p->session->console, "rolling back to the files of release %u%s%s", number,
-		p->label[0] ? ", " : "", p->label);
+	const struct record *r = history_find(&fetch.history, number);
+	strcpy(p->label, r->label.text);
+	console_note(&p->session->console, "rolling back to the files of release %u%s%s%s%s",
+		number, p->label[0] ? ", " : "", p->label, grant_exists(&r->grant) ? ", by " : "",
+		r->grant.name);
 	return 0;
 }

@@ -32,7 +32,7 @@ class Signer:
         self.secret = ctypes.create_string_buffer(64)
         _sodium.crypto_sign_seed_keypair(public, self.secret, self.seed)
         self.channel = f"{name}@{public.raw.hex()}"
-        self.id = hashlib.sha256(self.channel.encode()).digest()
+        self.id, self.public = hashlib.sha256(self.channel.encode()).digest(), public.raw
 
     def save(self, path):
         path.touch(0o600)
@@ -45,10 +45,16 @@ class Signer:
                                      self.secret)
         return signature.raw
 
-    def record(self, sequence, listed, previous=bytes(32), channel_id=None, time=None, place=b""):
+    def record(self, sequence, listed, previous=bytes(32), channel_id=None, time=None, place=b"",
+               grant=b""):
         fields = struct.pack(">IQ32s32s", sequence, time or NOW, bytes.fromhex(listed), previous)
         text = (b"dht trial 1" if place else b"dht release 1") + (channel_id or self.id)
-        return self.sign(text + fields + place) + fields + place
+        return self.sign(text + fields + place + grant) + fields + place + grant
+
+    def grant(self, term, person):
+        """person: a Signer, whose name is that of its channel."""
+        fields = struct.pack(">H32s32s", term, person.public, person.channel.split("@")[0].encode())
+        return self.sign(b"dht grant 1" + self.id + fields) + fields
 
     def label(self, sequence, listed, text, channel_id=None):
         fields = struct.pack(">IQ", sequence, NOW)

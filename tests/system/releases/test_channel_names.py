@@ -69,7 +69,7 @@ class ShortNames(NamesTest):
 
     def test_the_digits_of_a_table_name_a_list(self):
         listed = self.origin.publish(files=self.files, name="test")["list"]
-        digits = self.says(self.origin, "-o", "table", "releases", "test").split()[-2]
+        digits = self.says(self.origin, "-o", "table", "releases", "test").split()[-4]
         self.assertEqual(digits, listed[:12])
         self.origin.switch_off()
         self.assertIn("knows test@", self.says(self.origin, "releases", "tset", status=2))

@@ -48,7 +48,8 @@ class Batches(BatchTest):
         self.assertEqual(self.runs(canary), ["2 start", "1 start", "1 end"])
         self.settled(nodes, self.first)
         self.assertEqual([node.sequence() for node in nodes], [1] * 4)
-        self.assertRegex(self.releases("table"), r"3 .* current\n +2 .* given-up\n +1 .* earlier")
+        self.assertRegex(self.releases("table"),
+                         r"3 .* current +revert +owner\n +2 .* given-up .*\n +1 .* earlier")
         self.origin.publish("--rollback", status=5)
         # Neither a restart nor the next staged release makes a machine catch up with release 3.
         for node in nodes:
