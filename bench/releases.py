@@ -13,6 +13,7 @@ many    CPU time and memory for many small files, beside a tenth as many; they a
 tree    a real tree, by default this Python's library, beside rsync; it is in tmpfs
 small   the time to the verdict for one changed file, beside cp -al and rsync; in tmpfs
 follow  a follower's CPU time for one changed file of many, beside a tenth as many; in tmpfs
+signer  the time to the verdict for a signer's release, beside the owner's; in tmpfs
 """
 import argparse
 import contextlib
@@ -61,6 +62,11 @@ SMALL = """A channel with one follower, in tmpfs, with no limit on the link. dht
 files have 32 bytes, 50 in a folder. Each figure is the median of {rounds} releases. rsync has
 `TCP_NODELAY` at both ends."""
 SMALL_ROUNDS = 3
+SIGNER = """`dht publish --wait` of one small file to {followers} followers, in tmpfs, with no
+limit on the link. The channel has {signers} signers and a full history. The owner and a signer take
+turns, and the signer has to ask for its grant each time. Each figure is the median of {rounds}
+releases."""
+SIGNER_FOLLOWERS, SIGNERS, SIGNER_ROUNDS, HISTORY = 3, 32, 40, 100
 MANY_FILES, SMALL_FILES, FOLLOW_FILES = 100_000, 50_000, 500_000
 
 
@@ -368,8 +374,38 @@ def follow(bed: Bench, args: argparse.Namespace) -> None:
                  FOLLOW.format(keep=KEEP, rounds=FOLLOW_ROUNDS))
 
 
+def signer(bed: Bench, _: argparse.Namespace) -> None:
+    origin, *others = machines = bed.machines(1 + SIGNER_FOLLOWERS)
+    top = origin.shared / "app"
+    write_modules(top, 1)
+    bed.share(machines)
+    channel = run(origin, "dht-share", "publish", "app", top).output
+    for other in others:
+        other.start("follow", channel, "files/app")
+    publish = ["dht-share", "publish", channel, "--wait", "1m", "--expect", len(others)]
+    run(origin, *publish, top)
+    (origin.home / "signers").write_text("\n".join(
+        run(origin, "dht-share", "publish", f"p{number}", "--print-key", "--signing-key",
+            f"{number}.key").output for number in range(SIGNERS)))
+    run(origin, *publish, "--signers", "signers")
+    seconds: list[float] = []
+    for number in range(HISTORY + 2 * SIGNER_ROUNDS):
+        (top / "version").write_text(f"{number}\n")
+        # Two signers alternate, because the last two records have their signers' grants.
+        key = ["--signing-key", f"{number // 2 % 2}.key"] if number % 2 else []
+        begun = time.monotonic()
+        run(origin, *publish, top, *key)
+        seconds.append(time.monotonic() - begun)
+    owners, signers = seconds[HISTORY::2], seconds[HISTORY + 1::2]
+    results.show(["a release to the verdict", "by the owner, ms", "by a signer, ms", "ratio"],
+                 [("one changed file", *(f"{1000 * statistics.median(one):.1f}"
+                                         for one in (owners, signers)),
+                   results.ratio(signers, owners))],
+                 SIGNER.format(followers=len(others), signers=SIGNERS, rounds=SIGNER_ROUNDS))
+
+
 CASES = {"again": again, "shard": shard, "insert": insert, "many": many, "tree": tree,
-         "small": small, "follow": follow}
+         "small": small, "follow": follow, "signer": signer}
 
 
 def main() -> None:
@@ -388,8 +424,8 @@ def main() -> None:
     if args.inside:
         name, = args.cases
         bed = Bench(args.build, int(args.gigabytes * 1e9),
-                    0 if name in ("tree", "small", "follow") else 10000,
-                    in_memory=name in ("many", "tree", "small", "follow"))
+                    0 if name in ("tree", "small", "follow", "signer") else 10000,
+                    in_memory=name in ("many", "tree", "small", "follow", "signer"))
         CASES[name](bed, args)
         return
     for name in args.cases or CASES:
