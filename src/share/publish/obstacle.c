@@ -118,8 +118,10 @@ enum delay { DELAY_NONE, DELAY_DOWNLOAD, DELAY_COMMAND, DELAY_TROUBLE, DELAY_DOW
 static enum delay delay_of(
 	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
 {
+	bool awaits_newcomers = l->batch.is_overtime && l->end == LEAD_NOT_HELD;
+
 	if (verdict_state(&v->question, m) == VERDICT_OUT || m->is_passed_over ||
-		m->turn == TURN_DEFERRED)
+		(m->turn == TURN_DEFERRED && !awaits_newcomers))
 		return DELAY_NONE;
 	if (lead_awaits_recovery(l, v, m))
 		return DELAY_DOWN;

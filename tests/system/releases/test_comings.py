@@ -173,6 +173,15 @@ class NewMachines(Comings):
         self.ends(publisher)
         self.assertEqual([what for _, what in self.events(2)], ["start", "end"] * 3)
 
+    @lab.stress
+    def test_nor_do_they_keep_the_publisher_beyond_overtime(self):
+        publisher, nodes, new = self.with_new_machine()
+        other = self.follow(Node(self), "--limit-rate", "1K")
+        _, said = publisher.communicate(timeout=3 * lab.PATIENCE)
+        self.assertRegex(said, f"stays unfinished: .*({new.ip}|{other.ip}) did not have all files")
+        self.assertEqual((publisher.returncode, self.history()[0]), (7, (2, "trial")))
+        self.have(nodes, self.second)
+
     def test_a_hold_is_not_reverted(self):
         publisher, _, new = self.with_new_machine("--stop-after", 1)
         self.assertIn(f"{new.ip} did not have all files yet", self.ends(publisher, 7))
