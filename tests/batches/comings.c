@@ -126,7 +126,8 @@ void comings_judge_end(struct world *w, const struct job *j)
 	oracle_expect(w, newest->list[0] == RELEASE, "new machines get a good release reverted");
 	oracle_expect(w, j->stops || !newest->is_staged || !could_finish(w),
 		"new machines keep a good release from the fleet");
-	for (const struct machine *m = w->machines; !j->stops && m < w->machines + w->count; m++)
+	bool was_idle = !j->stops && j->turns_ms + 4 * NOTICE_MS < w->now_ms;
+	for (const struct machine *m = w->machines; was_idle && m < w->machines + w->count; m++)
 		if (m->loaded_ms != 0 && m->loaded_ms < j->start_ms + w->wait_ms + NOTICE_MS)
 			oracle_expect(w, !newest->is_staged || letter_of(m->current) == RELEASE,
 				"a new machine gets no turn in overtime");

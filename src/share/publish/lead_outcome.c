@@ -24,8 +24,9 @@ bool lead_is_returning(
 		return false;
 	if (is_unaccounted(l, state, m) || m->is_away)
 		return true;
-	/* A command that runs where the release has worked before is that of a way back. */
-	if (m->status.command == COMMAND_RUNNING && m->status.worked != 0)
+	/* A machine that has served is out of service while its command runs, for whatever cause.
+	 */
+	if (m->status.command == COMMAND_RUNNING && (m->status.worked != 0 || m->past.has_served))
 		return true;
 	return m->past.has_switched || batch_is_down(&v->state, m);
 }

@@ -31,11 +31,14 @@ static void a_machine_that_reboots_on_its_way_back_is_awaited(void **)
 	assert_int_equal(time_to_return("cK", OUTCOME_SPLIT), LEAD_STEP_MS);
 	assert_int_equal(time_to_return("Wc", OUTCOME_SPLIT) / 1000, WAIT_MS / 2000);
 	assert_int_equal(time_to_return("cw", OUTCOME_REVERTED) / 1000, WAIT_MS / 2000);
-	begin(1);
-	bed.has_never_worked[1] = true; /* it is new */
-	assert_int_equal(outcome("xr"), LEAD_REVERT);
-	assert_int_equal(ending("cK"), LEAD_REVERTED);
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
+	for (int past = 0; past < 3; past++) { /* it is new, has caught up, or has come back */
+		begin(2);
+		bed.has_never_worked[1] = past < 2;
+		assert_int_equal(outcome(past == 1 ? "xr" : "xh"), LEAD_REVERT);
+		assert_int_equal(ending("cK"), LEAD_REVERTED);
+		assert_int_equal(
+			lead_outcome(&lead, &bed.view), past ? OUTCOME_SPLIT : OUTCOME_REVERTED);
+	}
 }
 
 static void machines_that_cannot_return_by_themselves_are_not_awaited(void **)
