@@ -38,6 +38,8 @@ ELSEWHERE = {
     "make install": "./check dist and parts",
     "make html": "./check package; tests/lint/html_site.py checks the site",
     "make uninstall": "the same",
+    "dht share FOLDER": "./demo, which runs it without a service",
+    "dht follow CHANNEL": "the same",
     "systemd-sysusers": "nothing: the packages' scripts take these steps",
 }
 
