@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/bom.h"
 #include "base/exitcode.h"
 #include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
@@ -98,9 +99,15 @@ static const char *read_line(struct publication *p, char *line, size_t len)
 {
 	struct channel person; /* a person's line has the form of a channel's name */
 	struct grant g = {};
+	int mark = bom_len(line, len); /* on any line, because cat(1) may have joined the files */
 
+	if (mark < 0)
+		return "cannot be read: " BOM_UTF16;
 	if (strlen(line) != len)
 		return "is not text";
+	if (bom_has_cr(line, len))
+		return "cannot be read: " BOM_CR;
+	line += mark;
 	line[strcspn(line, "#")] = '\0';
 	if (line[strspn(line, " \t\r\n")] == '\0')
 		return NULL;

@@ -283,6 +283,19 @@ class Files(SignersTest):
         self.run_as("owner", "--signers", self.list)
         self.assertEqual(sorted(self.listed().split()), [ci, oncall])
 
+    def test_a_list_as_editors_save_it(self):
+        self.fleet(1)
+        lines = [self.people[name].channel for name in ("ci", "oncall")]
+        self.list.write_bytes(b"".join(f"{line}\r\n".encode("utf-8-sig") for line in lines))
+        self.run_as("owner", "--signers", self.list)
+        text = "".join(f"{line}\n" for line in ("# the team", *lines))
+        for saved, cause in ((text.replace("\n", "\r").encode(), "CR alone"),
+                             (text.encode("utf-16"), "UTF-16"),
+                             (text.encode("utf-16-le"), "UTF-16")):
+            self.list.write_bytes(saved)
+            self.assertIn(cause, self.run_as("owner", "--signers", self.list, status=2))
+        self.assertEqual(sorted(self.listed().split()), lines)
+
     def test_a_channel_needs_a_release_first(self):
         self.assertIn("publish one first", self.name_signers("ci", status=5))
 
