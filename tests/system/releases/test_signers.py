@@ -113,6 +113,16 @@ class Signing(SignersTest):
                       self.run_as("ci", "--signers", self.list, status=4))
         self.assertEqual(len(self.story()), 2)
 
+    def test_a_signer_who_passes_the_short_name_is_told_the_full_one(self):
+        self.fleet(1)
+        self.name_signers("ci")
+        for command in (["--rollback"], ["--rollback", "--to", 1], ["--continue", 1],
+                        ["--abort", 1]):
+            said = self.ends(self.origin.start("publish", "model", *command, *self.WAIT,
+                                               "--signing-key", self.folder / "ci.key"), 5)
+            self.assertIn(f"{self.channel}, pass that full name", said)
+        self.assertEqual(len(self.story()), 2)
+
     def test_the_grants_outlive_the_machines_that_got_them(self):
         old, = self.fleet(1)
         self.name_signers("ci")
