@@ -50,7 +50,7 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
 	{"print-channel", 0, OPT_FLAG, NULL, "only print NAME@KEY; this needs no server",
 		offsetof(struct publish_args, prints_channel), 0, 0, NULL},
-	{"print-key", 0, OPT_FLAG, NULL, "only print your line for --signers",
+	{"print-key", 0, OPT_FLAG, NULL, "only print signer NAME's line for --signers",
 		offsetof(struct publish_args, prints_key), 0, 0, NULL},
 	NEIGHBOURS_OPTION(struct publish_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
@@ -216,6 +216,9 @@ static int check_args(struct publication *p, const struct invocation *v)
 	const struct index_args *index = &given->index;
 	bool indexes = index->excludes.count > 0 || index->follows || index->to || index->verifies;
 
+	if (v->argc == 0 && given->prints_key)
+		return fault_set(p->fault, EXIT_USAGE, "usage", "dht publish NAME --print-key",
+			"--print-key needs a name for you or your job");
 	if (v->argc == 0 || (v->argc == 1 && strchr(v->argv[0], '/')))
 		return channel_missing("usage", p->fault);
 	if (!*v->argv[0])

@@ -315,6 +315,7 @@ class Files(SignersTest):
                            *more)
         for name, *more in (["owner"], ["x" * 32], [self.channel], ["ann", "folder"]):
             self.assertEqual(run(name, *more).returncode, 2, name)
+        self.assertIn("needs a name for you", lab.dht("publish", "--print-key").stderr)
         self.assertFalse((self.folder / "new").exists())
         line = run("ann").stdout.strip()
         seed = bytes.fromhex((self.folder / "new").read_text().split()[1])
