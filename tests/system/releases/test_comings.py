@@ -84,7 +84,7 @@ class Shutdowns(Comings):
         first, canary, others = self.canary_leaves()
         first.kill()
         publisher = self.stage({"a": b"3"})
-        self.reads(publisher, f"if it is gone for good, --ignore {canary.ip} ends the wait")
+        self.reads(publisher, f"interrupt this command and resume with --ignore {canary.ip}")
         self.comes_back(publisher, canary, others, {"a": b"3"})
 
     def canary_is_gone(self):
