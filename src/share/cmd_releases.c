@@ -101,6 +101,9 @@ static int show_signers(struct console *c, const struct history_fetch *fetch)
 	char key[2 * sizeof(signers->all->key) + 1];
 	json_t *list = json_array();
 
+	if (signers->count == 0 && !console_json(c))
+		console_note(
+			c, "%s has no signers: only its owner can publish", fetch->channel->name);
 	for (const struct grant *g = signers->all; g < signers->all + signers->count; g++) {
 		hex_encode(g->key, sizeof(g->key), key);
 		json_array_append_new(list, json_pack("{s:s, s:s}", "name", g->name, "key", key));

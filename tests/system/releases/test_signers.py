@@ -36,9 +36,12 @@ class SignersTest(BatchTest):
         self.list.write_text("".join(f"{self.people[name].channel}\n" for name in names))
         return self.run_as("owner", "--signers", self.list, *options, **more)
 
-    def listed(self, form="plain"):
+    def list_signers(self, form):
         return lab.dht("-S", self.server.address, "-o", form, "releases", "--neighbours", NEAR,
-                       "--signers", self.channel).stdout
+                       "--signers", self.channel)
+
+    def listed(self, form="plain"):
+        return self.list_signers(form).stdout
 
     def story(self):
         return [(row["sequence"], row["kind"], row["by"], row.get("label"))
@@ -107,6 +110,7 @@ class Signing(SignersTest):
     def test_other_keys_are_refused(self):
         self.fleet(1)
         self.assertIn("has no signers", self.run_as("ci", files=self.second, status=4))
+        self.assertIn("has no signers", self.list_signers("table").stderr)
         self.name_signers("ci")
         self.assertIn("not among the signers", self.run_as("intern", files=self.second, status=4))
         self.assertIn("only the channel's own key",
