@@ -206,6 +206,7 @@ class Removing(SignersTest):
         self.assertIn("add --rollback --to 10001", self.name_signers(status=2))
         self.assertIn("needs --to", self.name_signers(options=("--rollback",), status=2))
         self.name_signers(options=("--rollback", "--to", 1))
+        self.assertIn("--rollback needs --to", self.run_as("owner", "--rollback", status=2))
         self.have(nodes, self.first)
         self.assertEqual(self.listed(), "")
 
