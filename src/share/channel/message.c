@@ -107,6 +107,19 @@ static json_t *message_json(const struct message *m)
 		"announced", flag_json(m->is_announced), "full", flag_json(m->is_full));
 }
 
+json_t *message_summarize(const struct message *m)
+{
+	const struct follower_status *f = &m->follower;
+	const struct record *goal = channel_state_goal(&m->state);
+	bool fails = follower_is_failing(f) || f->is_gone || f->report.state == REPORT_INTERRUPTED;
+	const char *state = fails ? "failing" : "behind";
+
+	return json_pack("{s:s, s:i, s:s*, s:s, s:i, s:b}", "channel", m->channel.text, "sequence",
+		(int)f->current, "label", m->names.label[0] ? m->names.label : NULL, "state",
+		follower_has(f, goal) ? "complete" : state, "newest", (int)goal->sequence,
+		"unfinished", channel_state_is_staged(&m->state));
+}
+
 /* Releases the value. Beside a very long reason, there may be no room for the peers and labels. */
 static size_t write_value(json_t *all, char out[static MESSAGE_MAX])
 {

@@ -75,6 +75,10 @@ size_t message_write(const struct message *m, char out[static MESSAGE_MAX]);
  * an errno. */
 int message_save(const struct message *m, json_t *more, int folder, const char *name, bool syncs);
 
+/* Returns the follower's entry in a machine's description (share/machines.h). A follower that has
+ * stopped is "failing". */
+json_t *message_summarize(const struct message *m);
+
 /* Reads the fields that a follower's status and its saved state have in common. */
 struct refusals message_read_refusals(const json_t *object);
 

@@ -9,6 +9,7 @@
 
 /* Each request with its least and its greatest length, from the shortest to the longest. */
 #define REQUESTS(ROW)                                                                              \
+	ROW(LOCAL_MACHINE, sizeof(MACHINE_REQUEST), sizeof(MACHINE_REQUEST))                       \
 	ROW(LOCAL_CHANNELS, sizeof(CHANNELS_REQUEST), sizeof(CHANNELS_REQUEST))                    \
 	ROW(LOCAL_LEND, LEND_QUESTION_LEN, LEND_QUESTION_LEN)                                      \
 	ROW(LOCAL_MODE, sizeof(struct agent_mode), sizeof(struct agent_mode))                      \
@@ -28,6 +29,8 @@ static const struct {
 
 static bool is_well_formed(enum local_kind kind, const union local_request *request)
 {
+	if (kind == LOCAL_MACHINE)
+		return memcmp(request->text, MACHINE_REQUEST, sizeof(MACHINE_REQUEST)) == 0;
 	if (kind == LOCAL_CHANNELS)
 		return memcmp(request->text, CHANNELS_REQUEST, sizeof(CHANNELS_REQUEST)) == 0;
 	if (kind == LOCAL_HELLO)

@@ -18,11 +18,15 @@
 /* With its NUL, this text asks for the channels that dht share knows (channels_list()). */
 #define CHANNELS_REQUEST "channels"
 
+/* With its NUL, this text asks for the machine's description (overview_describe()). */
+#define MACHINE_REQUEST "machine"
+
 /* The limit for a channel's message, which is JSON (channel/message.h), with its NUL. */
 #define LOCAL_MESSAGE_MAX 4096
 
 enum local_kind {
 	LOCAL_NONE,      /* the bytes are no request */
+	LOCAL_MACHINE,   /* MACHINE_REQUEST */
 	LOCAL_CHANNELS,  /* CHANNELS_REQUEST */
 	LOCAL_LEND,      /* one hash (lend_protocol.h) */
 	LOCAL_MODE,      /* struct agent_mode */

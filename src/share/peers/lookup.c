@@ -31,6 +31,16 @@ void lookup_hand_over(struct lookup *l, struct call *c)
 	curl_multi_wakeup(l->pool.multi);
 }
 
+void lookup_cork(struct lookup *l, bool is_corked)
+{
+	pthread_mutex_lock(&l->lock);
+	l->is_corked = is_corked;
+	bool has_calls = !link_alone(&l->calls);
+	pthread_mutex_unlock(&l->lock);
+	if (has_calls && !is_corked)
+		curl_multi_wakeup(l->pool.multi);
+}
+
 /* ---- Failing fast while the directory does not answer ---- */
 
 static void be_silent(struct lookup *l, uint64_t until_ms)
@@ -246,7 +256,8 @@ static bool start_calls(struct lookup *l)
 		struct call *c = NULL;
 		pthread_mutex_lock(&l->lock);
 		stopping = l->stopping;
-		if (!link_alone(&l->calls) && (stopping || searches_make_room(l))) {
+		if (!link_alone(&l->calls) &&
+			(stopping || (!l->is_corked && searches_make_room(l)))) {
 			c = container_of(l->calls.next, struct call, link);
 			link_remove(&c->link);
 		}

@@ -163,6 +163,10 @@ typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size
 void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg);
 
+/* While it is corked, the lookup thread starts nothing, so that the requests in between can share
+ * datagrams. Only one thread may use this, and must not block meanwhile. */
+void lookup_cork(struct lookup *l, bool is_corked);
+
 /* Like lookup_put(), for one hash. With `waits` it blocks until the request has finished, and
  * returns its error. Otherwise it returns 0 at once. */
 int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,

@@ -26,7 +26,7 @@ struct lookup {
 
 	pthread_mutex_t lock; /* guards what follows; never held during a callback */
 	struct link calls;    /* queued by other threads, not started yet */
-	bool stopping;
+	bool stopping, is_corked;
 	struct neighbours neighbours;
 	char zone[ZONE_MAX]; /* this machine's zone label, or "" */
 	bool by_default;     /* `neighbours` has the default networks, which are refreshed */

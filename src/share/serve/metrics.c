@@ -9,7 +9,7 @@
 #include "folder/folders.h"
 #include "http/exposition.h"
 #include "share/containerd/audit.h"
-#include "share/serve/channels.h"
+#include "share/serve/overview.h"
 #include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
 #include "share/tls/encryption.h"
@@ -136,7 +136,7 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 		write_traffic(&e, m);
 		write_containerd(&e, m->checkup->audit);
 		write_access(&e, m);
-		channels_write_metrics(m->channels, &e);
+		overview_write_metrics(m->channels, &e);
 		text = exposition_close(&e, &length);
 	}
 	if (text)

@@ -32,6 +32,8 @@ CASES = {
     "dht put --file=tw": "--file=two words",
     "dht put --dir=f": "--dir=folder",
     "dht fetch -o tw": "two words",
+    "dht mac": "machines",
+    "dht machines --nei": "--neighbours",
     "dht follow --run 'a b' channel f": "folder",
     "dht share --encryption r": "require",
     "dht mirror st": "status",

@@ -14,6 +14,8 @@
  *
  * A server that lacks CPU time makes a probe with more connections fail, and the next one comes a
  * minute later. With PATIENT_PROBES, no probe fails for being slow.
+ *
+ * The lists of machines and channels wait for a silent machine for half a minute.
  */
 #include <stdlib.h>
 
@@ -21,9 +23,12 @@
 #include "share/coding/choice.h"
 #include "share/line/member_impl.h"
 #include "share/line/roster.h"
+#include "share/peers/fanout.h"
 #include "share/peers/width.h"
 #include "share/upload/upload_impl.h"
 
+int __real_fanout_ask(const struct fanout_request *r, struct fanout_target *targets, size_t count);
+int __wrap_fanout_ask(const struct fanout_request *r, struct fanout_target *targets, size_t count);
 enum line_verdict __real_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 bool __wrap_choice_ends_window(const struct choice *c, const struct choice_window *w);
@@ -86,4 +91,13 @@ void __wrap_width_judge(struct width *w, const struct width_sample *s, uint64_t 
 	if (getenv("PATIENT_PROBES"))
 		w->worse_ms = w->misses = 0;
 	__real_width_judge(w, s, now_ms);
+}
+
+int __wrap_fanout_ask(const struct fanout_request *r, struct fanout_target *targets, size_t count)
+{
+	struct fanout_request patient = *r;
+
+	patient.extra_ms += r->patience_ms != 0 ? 30000 : 0;
+	patient.patience_ms = 0;
+	return __real_fanout_ask(&patient, targets, count);
 }

@@ -41,6 +41,9 @@ class ShortNames(NamesTest):
         for command in ("progress", "releases"):
             self.assertIn(old, self.says(node, "-o", "json", command, "model"))
             self.assertIn(f"follows {old}", self.says(node, command, "modle", status=2))
+            self.assertIn(old, self.says(self.origin, "-o", "json", command, "model"))
+        self.followers(1)
+        for command in ("progress", "releases"):
             said = self.says(self.origin, command, "model", status=2)
             for text in (old, self.channel, "2 channels"):
                 self.assertIn(text, said)

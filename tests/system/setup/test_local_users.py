@@ -210,7 +210,7 @@ class OtherUsers(Fleet):
                  "/run/out/eve.key", "--list", listed)
         own.type("dht", "progress", listed[:12], "--once", status=2)
         releases = (*as_user("ann"), "dht", "-o", "json", "releases", "files")
-        self.assertIn("check the key", own.type(*releases).stderr)
+        self.assertNotIn("check the key", own.type(*releases).stderr)  # there is no other key
         channel = own.type(*publish, "/run/root.key", "/srv/files").stdout.strip()
         run = own.type(*releases)
         self.assertIn(channel, run.stdout)

@@ -24,6 +24,8 @@ static void each_length_has_one_meaning(void **)
 
 	for (size_t len = 0; len <= sizeof(request); len++)
 		assert_int_equal(local_kind_of(&request, len), kind_by_length(len));
+	assert_int_equal(
+		local_kind_of(&(union local_request){.text = "machine"}, 8), LOCAL_MACHINE);
 }
 
 static void texts_must_be_right(void **)
@@ -31,6 +33,7 @@ static void texts_must_be_right(void **)
 	union local_request request;
 
 	memset(&request, 'x', sizeof(request));
+	assert_int_equal(local_kind_of(&request, 8), LOCAL_NONE);
 	assert_int_equal(local_kind_of(&request, 9), LOCAL_NONE);
 	assert_int_equal(local_kind_of(&request, 4128), LOCAL_NONE);
 }
