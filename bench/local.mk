@@ -115,6 +115,12 @@ bench-wire: dhtd dht dht-share
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/wire.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"} $(BENCH)
 
+# dht machines and the list of channels with 1,000 simulated machines: as root, a minute.
+.PHONY: bench-machines
+EXTRA_DIST += bench/fleet_lists.py
+bench-machines: dhtd dht dht-share
+	$(record) python3 -B $(top_srcdir)/bench/fleet_lists.py --build $(abs_top_builddir)
+
 # Rollouts to 1,000 simulated machines: several minutes.
 .PHONY: bench-fleet
 EXTRA_PROGRAMS += bench/fleet

@@ -30,8 +30,8 @@ folder. Only ratios carry over to another machine. Below each table are its lege
 # The server first, then files. A section that is not named here comes last.
 ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
          "bench-table", "bench-cluster", "bench-rollout", "bench-faults", "bench-updates",
-         "bench-wire", "bench-releases", "bench-fleet", "bench-places", "bench-troubles",
-         "bench-http", "bench-folder"]
+         "bench-wire", "bench-releases", "bench-machines", "bench-fleet", "bench-places",
+         "bench-troubles", "bench-http", "bench-folder"]
 UNCLEAR = "unclear"  # in place of a ratio
 
 

@@ -56,7 +56,7 @@ PLAIN = ("curl torrent torrent_long dht_plain racks_plain containerd_plain small
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 LONG_IDLE_S = 900  # the longest interval of a machine's announcements
-IDLE_GROWTH = 0.1
+IDLE_GROWTH = 400  # bytes a minute
 FAULT_AT = 0.4  # of the file
 SOURCE = "files/next"  # the folder that a channel publishes
 SLOWER = 8  # for small releases, the links are so much slower, or the CPUs would be the limit
@@ -466,14 +466,13 @@ def channel_idle(bed: Bench, count: int) -> None:
 @case
 def idle_old(bed: Bench, _: int) -> None:
     """Compares idle machines with those of DHT_RELEASED beside them, and fails if one has over
-    IDLE_GROWTH more traffic. Each is a speaker of all its channels, which costs the most."""
+    IDLE_GROWTH more traffic."""
     roles = ("publishes 10 channels", "follows 10 channels", "follows 1 channel", "only shares")
     old, new = fleets = bed.machines(len(roles)), bed.machines(len(roles))
     for machine in old:
         machine.program = released()
     release([old[0], old[-1], new[0], new[-1]], 1000)
     bed.share([*old, *new])
-    # Channels that begin together share datagrams, so both fleets go in step.
     for number in range(10):
         publishers = [fleet[0].start("publish", f"c{number}", "files", stdout=subprocess.PIPE)
                       for fleet in fleets]
@@ -483,14 +482,18 @@ def idle_old(bed: Bench, _: int) -> None:
     for fleet in fleets:
         links.wait_for(lambda: len([link for machine in fleet for link in
                                     machine.shared.glob("c*/current")]) == 11, "all follow")
+    # Channels that are due together share datagrams. After a restart all are, in both fleets.
+    for machine in (*old, *new):
+        machine.service.end()
+    bed.share([*old, *new])
     time.sleep(30)
     before = {machine: sum(machine.traffic()) for machine in (*old, *new)}
     time.sleep(LONG_IDLE_S)
     rates = {one: (sum(one.traffic()) - was) / LONG_IDLE_S for one, was in before.items()}
     for role, was, now in zip(roles, map(rates.__getitem__, old), map(rates.__getitem__, new)):
         print(f"an idle machine that {role}, key: {now:.1f} bytes a second, in and out, beside "
-              f"{was:.1f} of the earlier version: {now / was - 1:+.1%}", flush=True)
-    assert all(rates[now] <= (1 + IDLE_GROWTH) * rates[was] for was, now in zip(old, new))
+              f"{was:.1f} of the earlier version: {60 * (now - was):+.0f} a minute", flush=True)
+    assert all(60 * (rates[now] - rates[was]) <= IDLE_GROWTH for was, now in zip(old, new))
 
 
 # ---- Small releases in a channel ----
