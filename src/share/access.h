@@ -11,8 +11,8 @@
 const char *access_fault_of(const char *path);
 
 /* For --check: warns of each folder that is missing or cannot be read, and returns 0 or the exit
- * status. If root checks the default share.conf, the process acts as the user of dht-share.service
- * meanwhile. It then also warns of configuration and key files that the service cannot read. */
+ * status. If root checks the default share.conf, the process becomes the user of dht-share.service
+ * for good. It then also warns of configuration and key files that the service cannot read. */
 int access_check(const struct share_config *config, struct console *c);
 
 #endif

@@ -143,7 +143,7 @@ bool unit_forbids_writing(const struct unit *u, const char *folder)
 	return forbids;
 }
 
-bool unit_become(struct unit *u)
+bool unit_become(const struct unit *u)
 {
 	const struct passwd *p = getpwnam(u->user);
 	static gid_t groups[GROUPS_MAX];
@@ -156,16 +156,19 @@ bool unit_become(struct unit *u)
 		if (g)
 			groups[count++] = g->gr_gid;
 	}
-	u->has_become = true;
 	/* access() goes by the real ids. */
 	return setgroups((size_t)count, groups) == 0 && setresgid(p->pw_gid, p->pw_gid, 0) == 0 &&
 	       setresuid(p->pw_uid, p->pw_uid, 0) == 0;
 }
 
+void unit_return_to_root(void)
+{
+	if (setresuid(0, 0, 0) != 0 || setresgid(0, 0, 0) != 0)
+		abort();
+}
+
 void unit_fini(struct unit *u)
 {
-	if (u->has_become && (setresuid(0, 0, 0) != 0 || setresgid(0, 0, 0) != 0))
-		abort();
 	for (struct unit_path *p = u->paths; p < u->paths + u->path_count; p++) {
 		free(p->name);
 		fd_close(p->from);

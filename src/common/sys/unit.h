@@ -15,7 +15,6 @@ struct unit {
 	char groups[1024]; /* SupplementaryGroups=, with blanks between them */
 	bool protects_system, protects_home, has_own_tmp;
 	bool closes_home; /* not even a bind mount shows anything there */
-	bool has_become;
 	size_t path_count;
 	struct unit_path {
 		char *name;
@@ -41,9 +40,12 @@ const char *unit_hides(const struct unit *u, const char *path, char out[static P
 /* Whether the sandbox keeps the service from writing to a folder that exists. */
 bool unit_forbids_writing(const struct unit *u, const char *folder);
 
-/* Lets root take on the service's user and groups, until unit_fini(). Root's supplementary groups
- * are not restored, as it does not need them. Returns false if that is not possible. */
-[[nodiscard]] bool unit_become(struct unit *u);
+/* Lets root take on the service's user and groups. Returns false if that is not possible. */
+[[nodiscard]] bool unit_become(const struct unit *u);
+
+/* Undoes unit_become(), except for the supplementary groups, which root does not need. It waits for
+ * all threads, so it never returns while one of them hangs on a mount. */
+void unit_return_to_root(void);
 
 void unit_fini(struct unit *u);
 

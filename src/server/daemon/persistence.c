@@ -114,7 +114,11 @@ bool daemon_check_service_storage(const struct conf *conf)
 	unit_ask(&u, CONF_SERVICE_UNIT, CONF_SERVICE_USER);
 	const char *hidden_by = unit_hides(&u, folder, path);
 	bool is_read_only = unit_forbids_writing(&u, folder);
-	int error = unit_become(&u) ? access_error(folder, path) : 0;
+	int error = 0;
+	if (unit_become(&u)) {
+		error = access_error(folder, path);
+		unit_return_to_root();
+	}
 	if (error)
 		log_warning("storage: the user %s cannot use %s: %s: it needs a folder of its own: "
 			    "see USING ANOTHER FOLDER in dht-storage(7)",

@@ -374,6 +374,26 @@ class Check(sharing.ShareTest):
         self.assertEqual(run.returncode, 78)
         self.assertIn(f"{default}: the service's user nobody may not read it", run.stderr)
 
+    def test_a_mount_that_hangs_is_named(self):
+        """bindfs stands for NFS. It stops answering when it is stopped."""
+        if not shutil.which("bindfs") or not os.path.exists("/dev/fuse"):
+            self.skipTest("no bindfs, or no /dev/fuse")
+        default = self.own_default_file()
+        for folder in ("/run/systemd/system", "/run/nas"):
+            os.makedirs(folder)
+        stand_in = self.home / "systemctl"
+        stand_in.write_text("#!/bin/sh\necho User=nobody\n")
+        stand_in.chmod(0o755)
+        default.write_text(lab.config_text({"share": {"folders": ["/run/nas/models"]}}))
+        server = subprocess.Popen(["bindfs", "-f", self.folder, "/run/nas"])
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        lab.wait_for(lambda: os.path.ismount("/run/nas"), "it is mounted")
+        lab.suspend(server)
+        run = lab.dht("share", "--check", env={"PATH": f"{self.home}:{os.environ['PATH']}"})
+        self.assertEqual(run.returncode, 8)
+        self.assertIn("/run/nas/models: its mount does not answer", run.stderr)
+
 
 if __name__ == "__main__":
     lab.main()

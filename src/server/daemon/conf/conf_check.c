@@ -468,8 +468,10 @@ int conf_check_reader(const struct conf *conf, const char *user, struct faults *
 	struct unit u;
 
 	unit_ask(&u, CONF_SERVICE_UNIT, user);
-	if (unit_become(&u))
+	if (unit_become(&u)) {
 		check_files(conf, &u, f);
+		unit_return_to_root();
+	}
 	unit_fini(&u);
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }
