@@ -38,12 +38,12 @@ static void read_list(struct unit *u, const struct unit_list *list, char *words)
 		bool is_quoted = *words == '"';
 		words += strspn(words, "\"-+");
 		char *word = strsep(&words, is_quoted ? "\"" : " ");
-		const char *from = strsep(&word, ":"),
-			   *to = list->binds ? strsep(&word, ":") : from;
+		const char *from = list->binds ? strsep(&word, ":") : word,
+			   *to = list->binds ? strsep(&word, ":") : word;
 		if (!to || !*to)
 			continue;
 		snprintf(path, sizeof(path), "%s%s", list->base, to);
-		char *name = strdup(!list->binds && realpath(path, real) ? real : path);
+		char *name = strdup(list->hides && realpath(path, real) ? real : path);
 		if (name)
 			u->paths[u->path_count++] = (struct unit_path){.name = name,
 				.list = list,
@@ -135,11 +135,12 @@ const char *unit_hides(const struct unit *u, const char *path, char out[static P
 
 bool unit_forbids_writing(const struct unit *u, const char *folder)
 {
-	char real[PATH_MAX];
+	char real[PATH_MAX], writable[PATH_MAX];
 	bool forbids = u->protects_system && realpath(folder, real);
 
 	for (const struct unit_path *p = u->paths; forbids && p < u->paths + u->path_count; p++)
-		forbids = !p->list->lets_write || !path_is_within(real, p->name);
+		forbids = !p->list->lets_write || !realpath(p->name, writable) ||
+		          !path_is_within(real, writable);
 	return forbids;
 }
 

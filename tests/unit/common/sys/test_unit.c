@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -72,12 +73,29 @@ static void links_and_lists_of_paths_count(void **)
 	unit_fini(&u);
 }
 
+static void a_writable_path_may_have_links_and_colons(void **)
+{
+	char folder[] = "/tmp/dht-unit:XXXXXX", text[200];
+
+	assert_non_null(mkdtemp(folder));
+	sprintf(text,
+		"ProtectSystem=strict\nReadWritePaths=%s\nBindPaths=/dev:/proc/self/root/dev\n",
+		folder);
+	struct unit u = unit_of(text);
+	bool is_read_only = unit_forbids_writing(&u, folder);
+	rmdir(folder);
+	assert_false(is_read_only);
+	assert_false(unit_forbids_writing(&u, "/proc/self/root/dev"));
+	unit_fini(&u);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_sandbox_hides_and_shows),
 		cmocka_unit_test(a_bind_mount_shows_a_home_folder_only_on_a_tmpfs),
 		cmocka_unit_test(links_and_lists_of_paths_count),
+		cmocka_unit_test(a_writable_path_may_have_links_and_colons),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
