@@ -42,14 +42,14 @@ static bool is_url(struct toml_span key, const char *url)
 /* Whether the statement's value is of a type that containerd takes for its key. */
 static bool has_right_type(const struct toml *t)
 {
-	/* A key, and the characters with which its value may begin. */
+	/* A key, and the characters with which its value may begin. A host has no key "server". */
 	static const char *const types[][2] = {{"server", "\"'"}, {"dial_timeout", "\"'"},
 		{"ca", "\"'["}, {"client", "\"'["}, {"capabilities", "["}, {"header", "{"},
 		{"skip_verify", "tf"}, {"override_path", "tf"}};
 	size_t key = toml_is(t->path[0], "host") ? 2 : 0;
 	char first = t->is_table || t->depth > key + 1 ? '{' : *t->value.at;
 
-	for (size_t i = 0; t->depth > key && i < countof(types); i++)
+	for (size_t i = key == 0 ? 0 : 1; t->depth > key && i < countof(types); i++)
 		if (toml_is(t->path[key], types[i][0]))
 			return strchr(types[i][1], first);
 	return t->depth > key || first == '{';
@@ -63,6 +63,8 @@ static bool is_repeated(const struct toml *t)
 		while (n < MIN(old.depth, t->depth) && old.path[n].len == t->path[n].len &&
 			memcmp(old.path[n].at, t->path[n].at, t->path[n].len) == 0)
 			n++;
+		if (n == old.depth && strncmp(old.line + strspn(old.line, " \t"), "[[", 2) == 0)
+			return false; /* each table of an array has the same keys again */
 		if (n == old.depth && (n == t->depth || !old.is_table))
 			return true;
 	}

@@ -14,7 +14,7 @@
 #define BOM      "\xef\xbb\xbf"
 #define BARE     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
 #define NUMBER   "0123456789abcdefABCDEFinotxzTZ_+-.: " /* or a date */
-#define ESCAPES  "befnrtuUx\"\\ \t\r\n"
+#define ESCAPES  "befnrtuUx/\"\\ \t\r\n"
 
 static const char *skip_blanks(const char *at)
 {
@@ -94,6 +94,8 @@ static const char *skip_value(const char *at, unsigned depth)
 		return skip_string(at, &(struct toml_span){});
 	if (strncmp(at, "true", 4) == 0 || strncmp(at, "false", 5) == 0)
 		return strchr(at, 'e') + 1;
+	if (strncmp(at, "inf", 3) == 0 || strncmp(at, "nan", 3) == 0)
+		return at + 3;
 	if (*at != '[' && *at != '{')
 		return strspn(at, "+-0123456789") ? at + strspn(at, NUMBER) : NULL;
 	for (at = skip_lines(at + 1); *at != close; at = skip_lines(at + (*at == ','))) {

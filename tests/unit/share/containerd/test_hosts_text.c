@@ -127,14 +127,17 @@ static void a_text_that_containerd_cannot_parse_is_left_alone(void **)
 		"skip_verify = 1", "[host]\n'https://a' = 1", OTHER "capabilities = 'pull'",
 		OTHER "ca = true", OTHER "skip_verify = 'true'", OTHER "override_path = 1",
 		OTHER "client = 1", OTHER "header = 'a'", OTHER "dial_timeout = 1",
-		"a = 1\n'a' = 1", OTHER OTHER, OTHER "a = 1\n[host.'https://cache.example'.a.b]"};
+		"a = 1\n'a' = 1", OTHER OTHER, "[[a]]\n[b]\n[b]",
+		OTHER "a = 1\n[host.'https://cache.example'.a.b]"};
 	static const char *const good[] = {"a = [ # b\n'c',\n[\"d\", 1], {e.f = true},\n]",
 		"a = 1979-05-27 07:32:00Z", "a = -0x1f # b", "a = \"\\u00e9\\\\\"",
 		"a = 'C:\\certs'", "ab = 1\na = 1\nb = 1", OTHER "[host]", "[a]\nb = 1\n[c]\nb = 1",
 		"[a]\nb = 1\n[a.c]",
 		"server = 'a'\n" OTHER "ca = ['b']\nclient = 'c'\nskip_verify = false",
 		OTHER "capabilities = []\noverride_path = true\ndial_timeout = '1s'\nheader = {}",
-		OTHER "header.a = 'b'", "[header]\na = 'b'", OTHER "ca = 'a'\n[host.'b']"};
+		OTHER "header.a = 'b'", "[header]\na = 'b'", OTHER "ca = 'a'\n[host.'b']",
+		"a = inf\nb = nan", "[[a]]\nb = 1\n [[a]]\nb = 1", OTHER "server = ['a']",
+		"a = \"\\/\"" /* only containerd 1 takes this escape */};
 
 	for (size_t i = 0; i < countof(bad); i++)
 		if (result_of(bad[i]) != HOSTS_BROKEN)
