@@ -110,8 +110,7 @@ static int refuse_second(struct publication *p, const struct history *h)
 	if (record_opens_term(newest))
 		fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 			"nothing is changed, because release %u has changed the signers, after "
-			"which "
-			"--rollback needs --to",
+			"which --rollback needs --to",
 			newest->sequence);
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL, "nothing is changed, because release %u %s",
 		newest->sequence,
