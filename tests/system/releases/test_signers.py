@@ -163,6 +163,16 @@ class Signing(SignersTest):
             node.reaches(number + 1)
             self.assertEqual(self.story()[-1][1:3], ("release", "owner"))
 
+    def test_a_rollback_with_the_first_number_of_a_term_is_no_change_of_signers(self):
+        node, = self.fleet(1)
+        listed = self.releases()[0]["list"]
+        node.ask(self.path, self.signer.message(self.signer.record(9998, listed)))
+        node.reaches(9998)
+        self.run_as("owner", "--wait", "1ms", files={"bad": b""}, status=7)
+        self.row(node, state="failed", sequence=9999)
+        self.run_as("owner", "--rollback", "--to", 9998)
+        self.assertEqual(self.story()[-1][:2], (10000, "rollback"))
+
     def test_the_last_term_has_no_signers(self):
         node, = self.fleet(1)
         listed = self.releases()[0]["list"]
