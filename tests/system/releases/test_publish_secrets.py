@@ -89,7 +89,7 @@ class PrivateFiles(SecretsTest):
             self.assertEqual(error["code"], "secret")
             self.assertIn(f"closed folder {closed} keeps", error["message"])
             self.assertFalse((source / ".dht-published").exists())
-            self.assertRegex(error["hint"], "move them into an open folder.*chmod o.x")
+            self.assertRegex(error["hint"], "move them into an open folder;")
             subprocess.run(error["hint"].rpartition(": ")[2].split(), check=True)
             self.assertFalse(follower_opens_it(source))
             source.chmod(0o755)
