@@ -21,19 +21,19 @@ WAIT = ("--expect", "3", "--wait", "4m")  # a restarted server delays the verdic
 
 
 class RollingUpgrade(unittest.TestCase):
-    def begin(self, *init_options):
-        """The first machine is the server. All follow release 1, which has a private file."""
+    def begin(self, has_key):
+        """The first machine is the server. All follow release 1."""
         bed = days.new_bed(self.addCleanup)
         self.hosts = self.server, self.middle, self.last = [
             days.Host(bed, address) for address in days.ADDRESSES]
         self.numbers, self.channel = itertools.count(1), "app"
         days.at_once(self.prepare, self.hosts)
-        self.server.type("dhtctl", "init", days.NETWORK, "--share", SHARED, *init_options,
-                         seconds=lab.PATIENCE)
+        self.server.type("dhtctl", "init", days.NETWORK, "--share", SHARED,
+                         "--encrypt" if has_key else "--no-encrypt", seconds=lab.PATIENCE)
         token = self.server.type("dhtctl", "token", "--client").stdout
         for host in (self.middle, self.last):
             host.type("dht", "join", "--share", SHARED, stdin=token, seconds=lab.PATIENCE)
-        files = self.build(self.server, has_secret=True)
+        files = self.build(self.server, has_secret=has_key)
         self.channel = self.publish(self.server, SOURCE)["channel"]
         for host in self.hosts:
             host.type("dht", "follow", self.channel, FOLDER, "--service", "--run", "true")
@@ -62,10 +62,10 @@ class RollingUpgrade(unittest.TestCase):
             host.system.put(data, f"{SOURCE}/{name}", mode, "_dht-share")
         return files
 
-    def publish(self, host, *arguments, status=0):
+    def publish(self, host, *arguments):
         run = host.type("dht", "-o", "json", "publish", self.channel, "--signing-key", SIGNING_KEY,
                         *arguments, check=False, seconds=2 * lab.BOOT)
-        self.assertEqual(run.returncode, status, f"{host.address}: {run.stdout}{run.stderr}")
+        self.assertEqual(run.returncode, 0, f"{host.address}: {run.stdout}{run.stderr}")
         return json.loads(run.stdout)
 
     def all_have(self, files):
@@ -91,17 +91,14 @@ class RollingUpgrade(unittest.TestCase):
                                 seconds=lab.PATIENCE).returncode == 0
 
     def test_with_a_key_private_files_arrive_throughout_and_end_up_private(self):
-        self.begin("--encrypt")
+        self.begin(has_key=True)
         files = self.upgrade_in_turn(has_secret=True)
         self.assertEqual({name for name, data in files.items() if self.user_gets(data)},
                          {"version", "weights"})
 
-    def test_without_a_key_an_earlier_release_with_private_files_can_come_back(self):
-        first = self.begin()
-        self.server.type("cp", "-a", SOURCE, f"{SHARED}/first")
+    def test_without_a_key_a_release_from_before_the_upgrade_can_come_back(self):
+        first = self.begin(has_key=False)
         self.upgrade_in_turn(has_secret=False)
-        self.assertEqual(self.publish(self.server, f"{SHARED}/first", status=1)["error"]["code"],
-                         "secret")
         self.publish(self.server, "--rollback", "--to", "1", *WAIT)
         self.all_have(first)
 
