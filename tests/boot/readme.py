@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows README.md on three fresh Debians: one server, its dht.conf, a cluster, and
+"""A new user follows README.md on three fresh Debians: one server, its settings, a cluster, and
 then releases on the same machines. A fourth machine, which is no server, gets dht as
 doc/install.md says. The commands are typed as they stand there, and in that order.
 They must print what is shown, and no warning.
@@ -137,9 +137,11 @@ class Steps(unittest.TestCase):
         self.wait_until_stopped(self.first)
 
     def test_03_the_configuration_file(self):
-        """The server takes the file's address and password."""
-        self.first.system.put(CONF, "/root/dht.conf")
+        """The server takes the file's address and password. The package's files stay as they are,
+        so that no upgrade asks about them."""
+        self.first.system.put(CONF, "/root/10-local.conf")
         self.type_and_compare(self.take("install -m"), self.first)
+        self.assertNotIn("/etc/", self.first.type("sh", "-c", "dpkg --verify dht || :").stdout)
         self.type_and_compare(self.take("systemctl restart"), self.first)
         self.assertEqual(self.first.system.show("dht", "Type", "WatchdogUSec"),
                          {"Type": "notify", "WatchdogUSec": "10s"})

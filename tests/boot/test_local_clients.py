@@ -13,10 +13,8 @@ import lab
 import manual
 import terminal
 
-LISTEN, = (block.text for block in manual.blocks("README.md") if not block.commands())
-CONF = LISTEN + f"""cluster: {{ seeds = ( {json.dumps(days.ADDRESSES)[1:-1]} );
-           key_file = "/etc/dht/cluster.key"; }};
-"""
+CONF, = (block.text.replace("#cluster:", "cluster:") for block in manual.blocks("README.md")
+         if not block.commands())
 RESTRICTED, = (block.text for block in manual.blocks("doc/security.md")
                if block.text.startswith("clients: {"))
 ADDRESS_FILE, KEY = "/run/dht/address", "/etc/dht/client.key"
