@@ -188,6 +188,10 @@ void lookup_forget(struct lookup *)
 {
 }
 
+void lookup_cork(struct lookup *, bool)
+{
+}
+
 bool lookup_allows(struct lookup *, const struct ip *)
 {
 	return true;
