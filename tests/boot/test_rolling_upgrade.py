@@ -98,6 +98,7 @@ class RollingUpgrade(unittest.TestCase):
 
     def test_without_a_key_a_release_from_before_the_upgrade_can_come_back(self):
         first = self.begin(has_key=False)
+        self.server.type("cp", "-a", SOURCE, f"{SHARED}/first")  # followers keep only two releases
         self.upgrade_in_turn(has_secret=False)
         self.publish(self.server, "--rollback", "--to", "1", *WAIT)
         self.all_have(first)
