@@ -11,6 +11,8 @@
 #include "sys/path.h"
 #include "session/sharer.h"
 
+static bool is_key_configured;
+
 /* Returns whether dht-share.service would ask others by TLS, if it were running. */
 static bool take_machine_settings(void)
 {
@@ -21,6 +23,7 @@ static bool take_machine_settings(void)
 	share_config_use_networks(&values.to);
 	bool encrypts = share_settings_demand_key(&values) ||
 	                (*values.key_file && values.encryption != ENCRYPTION_ACCEPT);
+	is_key_configured = *values.key_file;
 	reader_fini(&sources, &values);
 	return encrypts;
 }
@@ -52,6 +55,11 @@ int peer_settings_apply(const char *key_file, struct console *c)
 		peer_tls_use_keys(&keys, key_file);
 	explicit_bzero(&keys, sizeof(keys));
 	return status;
+}
+
+bool peer_settings_have_key(void)
+{
+	return is_key_configured || peer_tls_state() != PASS_PLAIN;
 }
 
 bool peer_settings_shares(const char *path)

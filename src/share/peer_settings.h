@@ -11,6 +11,10 @@
  * come from this machine's dht share. Returns 0, or the exit status of the error. */
 int peer_settings_apply(const char *key_file, struct console *c);
 
+/* Whether this machine has a share key, even if it only accepts TLS so far. Providers with a key
+ * say which of their files are private. */
+bool peer_settings_have_key(void);
+
 /* Whether a running dht share offers this path to other machines, or the machine's service would if
  * it ran. The path need not exist yet. */
 bool peer_settings_shares(const char *path);

@@ -5,7 +5,7 @@
 
 #include "session/session.h"
 #include "share/fetch_list/summary.h"
-#include "share/peers/peer_tls.h"
+#include "share/peer_settings.h"
 
 struct command {
 	const struct fetch_list_conf *conf;
@@ -138,7 +138,7 @@ static int run_locked(struct command *c)
 {
 	/* A list may be older than the closed folder that it lies in, but then it is private. */
 	c->update.lacks_modes = !(c->list.sums.is_index && c->list.is_public) &&
-	                        peer_tls_state() != PASS_PLAIN;
+	                        peer_settings_have_key();
 	saved_lists_read(&c->saved);
 	saved_lists_accept(&c->saved);
 	if (!update_plan(&c->update))
