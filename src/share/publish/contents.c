@@ -7,7 +7,9 @@
 
 #include "base/exitcode.h"
 #include "folder/hasher.h"
+#include "share/fetch/copies.h"
 #include "share/fetch/list_file.h"
+#include "share/peer_settings.h"
 #include "share/publish/publication.h"
 #include "share/peers/peer_error.h"
 #include "share/peers/peer_tls.h"
@@ -201,6 +203,38 @@ bool publication_is_overwritten(const struct publication *p)
 	return !p->given->index.to && !has_file(p->folder, SUMS_PUBLISHED, p->list.bytes, 0);
 }
 
+/* The followers believe a list, so they would open each private file that it does not mark. */
+static int check_sources(struct publication *p, struct fetch *fetch, const struct sums *sums)
+{
+	const struct sums_entry *e = copies_find_unmarked(fetch, sums, LIST_MS);
+
+	if (fetch->unanswered)
+		return connect_fault(p->session, fetch->unanswered);
+	if (!e)
+		return 0;
+	return fault_set(p->fault, EXIT_FAILED, "secret",
+		"if it is private, close its folder with chmod o=, and publish that folder; "
+		"otherwise share a copy that all users can read, and try again",
+		"nothing is published, because no machine has a public copy of %s, and the "
+		"followers would open it to everybody",
+		e->name);
+}
+
+/* Without a dht share that this process recognizes, as in a user namespace, the list was made
+ * without a look at the folders above. If it lies in its folder, it is as private as they are. */
+static int check_unseen_folder(struct publication *p)
+{
+	const struct fetcher_conf conf = {.near = &p->near};
+	const struct index_args *given = &p->given->index;
+	struct fetcher f;
+
+	if (fetcher_init(&f, p->session, &conf, p->list.bytes) == 0 &&
+		(given->to || given->follows || !fetch_has_public_copy(&f.fetch, p->list.bytes)))
+		check_sources(p, &f.fetch, &p->sums);
+	fetcher_fini(&f);
+	return p->fault->status;
+}
+
 /* Gets the list, to refuse a file that is none, and a list that would give private files away. */
 static int read_list(struct publication *p)
 {
@@ -219,8 +253,9 @@ static int read_list(struct publication *p)
 			"the file list is private, so this user cannot check that it is one");
 	} else if (p->fault->status != 0) {
 		fault_hint(p->fault, "nothing is published");
-	} else {
-		check_privacy(p, &list.sums, "");
+	} else if (check_privacy(p, &list.sums, "") == 0 && peer_settings_have_key() &&
+		   !(list.sums.is_index && list.is_public)) {
+		check_sources(p, &f.fetch, &list.sums);
 	}
 	fetcher_fini(&f);
 	list_file_fini(&list);
@@ -250,5 +285,7 @@ int publication_check_list(struct publication *p)
 			"nothing is published, because nobody has the file list %s", text);
 	else if (err != 0)
 		return connect_fault(p->session, err);
+	if (p->folder && peer_settings_have_key())
+		return check_unseen_folder(p);
 	return p->given->list ? read_list(p) : 0;
 }

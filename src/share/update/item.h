@@ -7,6 +7,7 @@
 #include "list/sums.h"
 #include "share/download/small_files.h"
 #include "share/fetch/dest.h"
+#include "share/fetch/copies.h"
 
 /* How an entry differs from what the folder has. */
 enum item_change {
@@ -23,9 +24,6 @@ enum item_state {
 	ITEM_PLACED, /* it is at its final path; its mode may still be wrong */
 };
 
-/* What is known of a file's copies: nobody has announced one, all are private, or one is public. */
-enum item_privacy : uint8_t { ITEM_UNKNOWN, ITEM_NOWHERE, ITEM_PRIVATE, ITEM_PUBLIC };
-
 struct item {
 	const struct sums_entry *entry;
 	struct item *twin; /* the next file with the same hash */
@@ -40,15 +38,15 @@ struct item {
 	uint8_t losses;  /* how often others have changed it during this fetch */
 
 	/* Lengths of prefixes of the entry's path, each including its trailing slash. */
-	uint16_t near_len;         /* the deepest folder that exists */
-	uint16_t stage_len;        /* the folder that contains its stage */
-	uint8_t disk;              /* the index of its file system in `disks` */
-	enum sums_access hidden;   /* who may look into its stage */
-	bool is_in_private;        /* the list has it in a private folder */
-	enum item_privacy privacy; /* with update.lacks_modes, in the first item with this hash */
-	bool is_world_readable;    /* the file at its path was world-readable at the last check */
-	mode_t old_mode;   /* of the existing file or folder at its path; 0: there is none */
-	uint64_t old_size; /* the disk space of that existing file */
+	uint16_t near_len;       /* the deepest folder that exists */
+	uint16_t stage_len;      /* the folder that contains its stage */
+	uint8_t disk;            /* the index of its file system in `disks` */
+	enum sums_access hidden; /* who may look into its stage */
+	bool is_in_private;      /* the list has it in a private folder */
+	enum copies privacy;     /* with update.lacks_modes, in the first item with this hash */
+	bool is_world_readable;  /* the file at its path was world-readable at the last check */
+	mode_t old_mode;         /* of the existing file or folder at its path; 0: there is none */
+	uint64_t old_size;       /* the disk space of that existing file */
 	/* The path of a file in the folder that has the wanted contents under another name, or
 	 * NULL. It is set only in the first item with this hash. */
 	char *source;

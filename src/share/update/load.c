@@ -223,7 +223,7 @@ static struct small_file job_for(struct loader *l, struct item *first)
 		.size = first->entry->size,
 		.step = step_of(l->update, first, 0),
 		.old = old_files_find(&l->old, it),
-		.privacy = old_files_privacy(&l->old, it) + (first->privacy == ITEM_PRIVATE)};
+		.privacy = old_files_privacy(&l->old, it) + (first->privacy == COPIES_PRIVATE)};
 }
 
 static void fetch_small(struct loader *l)
@@ -339,8 +339,8 @@ static bool find_provider(struct update *u, struct item *first, const struct add
 		connect_fault(fetch->session, fetch->unanswered);
 	if (answer.count > 0 && update_lacks_privacy(u, first))
 		first->privacy = !answer.is_private || fetch_has_public_copy(fetch, wish.sha256)
-		                         ? ITEM_PUBLIC
-		                         : ITEM_PRIVATE;
+		                         ? COPIES_PUBLIC
+		                         : COPIES_PRIVATE;
 	if (fetch->unanswered || answer.count > 0)
 		return answer.count > 0;
 	fetch_nobody_fault(&answer, first->entry->sha256, &f);
@@ -423,7 +423,7 @@ static void learn_privacy(const struct loader *l)
 
 	update_ask_privacy(u, from, to);
 	for (struct item *it = u->items + from; it < u->items + to && u->fault->status == 0; it++)
-		if (update_lacks_privacy(u, it) && it->privacy == ITEM_NOWHERE &&
+		if (update_lacks_privacy(u, it) && it->privacy == COPIES_NOWHERE &&
 			!u->fetcher->fetch.unanswered)
 			give_up_unannounced(it);
 		else if (update_lacks_privacy(u, it))

@@ -42,14 +42,14 @@ void update_note_source(struct update *u, const struct item *it, bool is_private
 {
 	struct item *first = u->lacks_modes ? update_find_hash(u, it->entry->sha256) : NULL;
 
-	if (first && is_private && first->privacy != ITEM_PUBLIC)
-		first->privacy = ITEM_PRIVATE;
+	if (first && is_private && first->privacy != COPIES_PUBLIC)
+		first->privacy = COPIES_PRIVATE;
 }
 
 bool update_has_private_source(const struct update *u, const struct item *it)
 {
 	return update_follows_source(u, it) &&
-	       update_find_hash(u, it->entry->sha256)->privacy == ITEM_PRIVATE;
+	       update_find_hash(u, it->entry->sha256)->privacy == COPIES_PRIVATE;
 }
 
 struct dest_access update_access(struct update *u, const struct item *it)

@@ -16,10 +16,6 @@
  * many names that no list has. */
 #define STRANGERS_MAX 100000
 
-static const uint8_t empty_hash[32] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb,
-	0xf4, 0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b, 0x93, 0x4c, 0xa4,
-	0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
-
 /* ---- Searching the folder ---- */
 
 struct survey {
@@ -212,7 +208,7 @@ bool update_is_at_hand(struct update *u, const struct item *first)
 		which++)
 		fd = open_source(u, first, which);
 	fd_close(fd);
-	return fd >= 0 || update_find_hash(u, empty_hash) == first;
+	return fd >= 0 || update_find_hash(u, sums_empty_hash) == first;
 }
 
 bool update_can_reflink(struct update *u, struct item *it)
@@ -296,7 +292,8 @@ static struct item *reuse_some(struct update *u, struct item *it)
 
 void update_reuse_all(struct update *u)
 {
-	for (struct item *it = update_find_hash(u, empty_hash); it && !u->is_dry; it = it->twin)
+	for (struct item *it = update_find_hash(u, sums_empty_hash); it && !u->is_dry;
+		it = it->twin)
 		if (item_is_wanted(it) && u->fault->status == 0)
 			update_write(u, it, "", 0);
 	for (struct item *it = u->items; it < u->items + u->count && u->fault->status == 0;)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish does not give secrets away."""
+import hashlib
 import itertools
 import stat
 import subprocess
@@ -111,6 +112,70 @@ class PrivateFiles(SecretsTest):
             before = path.stat().st_mode
             path.chmod(before & ~stat.S_IRWXO)
             self.origin.publish(source, "--follow")
+            path.chmod(before)
+
+    def test_with_a_key_so_must_a_link_from_a_folder_that_is_not_shared(self):
+        self.use_share_key()
+        closed, source = self.origin.shared / "closed", self.folder / "unshared"
+        write(closed, self.FILES)
+        closed.chmod(0o700)
+        write(source, {"link": str(closed / "sub/env")})
+        words = source, "--follow", "--save", self.origin.shared / "list"
+        (node,) = self.followers(1)
+        self.assertIn(f"closed folder {closed} keeps", self.ends(self.origin.sign(*words), 1))
+        source.chmod(0o700)
+        self.origin.publish(*words, *self.WAIT)
+        self.assertFalse(node.current.stat().st_mode & stat.S_IXOTH)
+
+    def await_offers(self, *texts):
+        """Returns the hash of the first, once all are announced."""
+        hashes = [hashlib.sha256(text).hexdigest() for text in texts if text]
+        self.ends(self.start("want", *hashes, *self.WAIT))
+        return hashes[0]
+
+    def test_with_a_key_a_list_of_sha256sum_needs_public_files(self):
+        self.use_share_key()
+        nodes, source = self.followers(1), self.origin.source
+        public = {**{f"many/{n}": str(n).encode() for n in range(520)}, "none": b""}
+
+        def share_list(name, files):
+            (source / name).write_text("".join(
+                f"{hashlib.sha256(data).hexdigest()}  {path}\n" for path, data in files.items()))
+            return self.await_offers((source / name).read_bytes(), *files.values())
+
+        write(source, public)
+        (source / "none").chmod(0o600)
+        (source / "secret").touch(0o600)
+        (source / "secret").write_bytes(b"password")
+        listed = share_list("all", {**public, "secret": b"password"})
+        error = self.origin.publish("--list", listed, status=1)["error"]
+        self.assertEqual(error["code"], "secret")
+        self.assertIn("public copy of secret,", error["message"])
+        self.origin.publish("--list", share_list("public", public), *self.WAIT)
+        self.have(nodes, public)
+
+    def test_with_a_key_a_list_from_a_closed_folder_needs_its_mark(self):
+        self.use_share_key()
+        (node,), team = self.followers(1), self.origin.shared / "team"
+        self.origin.source = self.folder / "made"
+        write(self.origin.source, self.FILES)
+        self.index()
+        team.mkdir(0o700)
+        self.origin.source = self.origin.source.rename(team / "app")
+        listed = self.await_offers((team / "app/SHA256SUMS").read_bytes(), *self.FILES.values())
+        self.assertIn("public copy of page,", self.ends(self.origin.sign("--list", listed), 1))
+        self.origin.publish("--list", self.index(), *self.WAIT)
+        self.assertFalse(node.current.stat().st_mode & stat.S_IXOTH)
+
+    def test_with_a_key_a_list_that_marks_its_private_files_is_promoted(self):
+        self.use_share_key()
+        nodes, source = self.followers(1), self.origin.source
+        write(source, self.FILES)
+        for path in source / "sub/env", source / "sub":
+            before = path.stat().st_mode
+            path.chmod(before & ~stat.S_IRWXO)
+            self.origin.publish("--list", self.index(), *self.WAIT)
+            self.have(nodes, self.FILES)
             path.chmod(before)
 
     def test_an_earlier_release_still_reaches_new_machines_and_rollbacks(self):

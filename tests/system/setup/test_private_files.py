@@ -164,6 +164,26 @@ class PrivateFiles(joining.Fleet):
         self.publish(key="2")
         self.assertIn("not passed on", self.follow(*key))
 
+    def test_a_publisher_in_a_user_namespace_is_refused_in_a_closed_folder(self):
+        """It does not recognize ann's dht share, so it cannot tell which folders are shared."""
+        own, team = self.own, "/srv/files/team"
+        if own.type("unshare", "-r", "true", status=None).returncode != 0:
+            self.skipTest("no user namespace can be made here")
+        own.type("install", "-d", "-m", "750", "-g", "ann", team)
+        own.type("install", "-m", "600", own.etc / joining.KEY, "/run/key")
+        for folder in f"{team}/app", NEXT:  # a copy of its list is announced beforehand
+            own.put("/run/made/file", folder)
+            listed = own.type("dht", "index", "/run/made").stdout.strip()[-64:]
+            own.type("mv", "/run/made/SHA256SUMS", f"{folder}.list")
+            own.type("mv", "/run/made", folder)
+            own.type("dht", "want", listed, hashlib.sha256(folder.encode()).hexdigest(), "--wait",
+                     f"{lab.PATIENCE}s")
+        publish = ("unshare", "-r", "dht", "publish", "app", "--key-file", "/run/key",
+                   "--signing-key", "/run/signing.key")
+        self.assertIn("no machine has a public copy of file",
+                      own.type(*publish, f"{team}/app", status=1).stderr)
+        self.assertNotIn("public copy", own.type(*publish, NEXT, status=None).stderr)
+
 
 if __name__ == "__main__":
     own_machine.enter()

@@ -116,6 +116,24 @@ struct sums_entry *sums_find(const struct sums *s, const char *name)
 	return at < s->count && strcmp(s->entries[at].name, name) == 0 ? &s->entries[at] : NULL;
 }
 
+const uint8_t sums_empty_hash[32] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb,
+	0xf4, 0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b, 0x93, 0x4c, 0xa4,
+	0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
+
+bool sums_looks_public(const struct sums *s, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", name);
+	for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
+		*end = '\0';
+		const struct sums_entry *e = sums_find(s, path);
+		if (e && e->access != SUMS_PUBLIC)
+			return false;
+	}
+	return true;
+}
+
 bool sums_has_below(const struct sums *s, const char *name)
 {
 	size_t at = search(s, name, '/'), len = strlen(name);

@@ -104,8 +104,14 @@ bool sums_begins_well(const void *data, size_t len);
 /* Whether the open file is empty, or begins as dht index writes it. */
 bool sums_is_index_file(int fd);
 
+/* The SHA-256 of a file without contents. */
+extern const uint8_t sums_empty_hash[32];
+
 /* Returns the first entry with this name in a sorted list, or NULL. */
 struct sums_entry *sums_find(const struct sums *s, const char *name);
+
+/* Whether a sorted list has neither this name private, nor a folder between it and the top. */
+bool sums_looks_public(const struct sums *s, const char *name);
 
 /* Whether a sorted list has a name that begins with this one and a slash. */
 bool sums_has_below(const struct sums *s, const char *name);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -561,24 +560,20 @@ static void warn_closed(struct index *x, const char *path, size_t count, bool is
 		command_of(x));
 }
 
-/* Whether the list has neither this name private, nor a folder between it and the top. */
-static bool looks_public(const struct sums *sums, const char *name)
+/* Notes a closed folder above a shared path that the list calls public. name: what the list calls
+ * it, or ".". */
+static void note_private(struct index *x, const char *path, const char *name)
 {
-	char path[PATH_MAX];
+	struct folders_top top;
+	int fd = sums_looks_public(&x->sums, name) ? sharer_find(path, &top) : -1;
 
-	snprintf(path, sizeof(path), "%s", name);
-	for (char *at = path; strcmp(at, ".") != 0; at = dirname(at)) {
-		const struct sums_entry *e = sums_find(sums, at);
-		if (e && e->access != SUMS_PUBLIC)
-			return false;
-	}
-	return true;
+	if (fd >= 0)
+		sharer_find_private(&top, path, x->private_folder);
+	fd_close(fd);
 }
 
-/* Returns whether dht share offers the path, and warns if it does not. name: what the list calls
- * it, or ".". */
-static bool check_shared(
-	struct index *x, const char *path, const char *name, struct sharer_user *user)
+/* Returns whether dht share offers the path, and warns if it does not. */
+static bool check_shared(struct index *x, const char *path, struct sharer_user *user)
 {
 	struct folders_top top;
 	char closed[PATH_MAX], real[PATH_MAX];
@@ -593,8 +588,6 @@ static bool check_shared(
 	}
 	*user = sharer_user_of(fd);
 	close(fd);
-	if (looks_public(&x->sums, name))
-		sharer_find_private(&top, path, x->private_folder);
 	if (sharer_find_closed(user, &top, path, closed) == 0)
 		return true;
 	warn_closed(x, closed, 1, realpath(path, real) && strcmp(real, closed) != 0);
@@ -619,24 +612,28 @@ static bool check_entries(struct index *x, const struct sharer_user *user)
 	return count == 0;
 }
 
-/* dht share follows no link, so with --follow each file has to be in a shared folder itself. */
-static bool check_targets(struct index *x)
+/* dht share follows no link, so with --follow each file has to be in a shared folder itself.
+ * Returns whether all is still offered. A target may be private even if the folder is not shared.
+ */
+static bool check_targets(struct index *x, bool is_offered)
 {
 	char path[2 * PATH_MAX], top[PATH_MAX], real[PATH_MAX];
 	struct sharer_user user;
 
 	if (!x->given->follows || !realpath(x->folder, top))
-		return true;
+		return is_offered;
 	for (const struct sums_entry *e = x->sums.entries; e < x->sums.entries + x->sums.count;
 		e++) {
 		snprintf(path, sizeof(path), "%s/%s", top, e->name);
-		if (sums_is_file(e) && realpath(path, real) && strcmp(real, path) != 0 &&
-			!check_shared(x, real, e->name, &user)) {
+		if (!sums_is_file(e) || !realpath(path, real) || strcmp(real, path) == 0)
+			continue;
+		note_private(x, real, e->name);
+		if (is_offered && !check_shared(x, real, &user)) {
 			x->is_closed = true;
-			return false;
+			is_offered = false;
 		}
 	}
-	return true;
+	return is_offered;
 }
 
 /* ---- All steps ---- */
@@ -645,9 +642,10 @@ static int check_and_save(struct index *x, struct index_result *r)
 {
 	struct sharer_user user;
 	struct stat st;
-	bool is_offered = check_shared(x, x->folder, ".", &user) && check_entries(x, &user) &&
-	                  check_targets(x);
 
+	note_private(x, x->folder, ".");
+	bool is_offered = check_targets(
+		x, check_shared(x, x->folder, &user) && check_entries(x, &user));
 	r->lfs_pointers = lfs_warn_of_pointers(x->console, x->folder, &x->sums);
 	r->is_withheld = x->is_closed || x->written > 0;
 	strcpy(r->private_folder, x->private_folder);
@@ -660,7 +658,7 @@ static int check_and_save(struct index *x, struct index_result *r)
 		strcpy(r->made, x->list);
 	if (save(x, &r->hash) != 0)
 		return x->console->fault.status;
-	if (is_offered && !check_shared(x, x->list, ".", &user) && x->is_closed)
+	if (is_offered && !check_shared(x, x->list, &user) && x->is_closed)
 		r->is_withheld = true;
 	return 0;
 }
