@@ -86,7 +86,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 void request_free(struct request *q)
 {
 	link_remove(&q->all);
-	switch ((enum request_kind)q->kind) {
+	switch (q->kind) {
 	case REQUEST_GET:
 	case REQUEST_SERVERS:
 	case REQUEST_WANT: providers_fini(&q->found); break;
@@ -208,7 +208,7 @@ void requester_cancel(struct requester *r, struct request *q)
 {
 	cancel_child(r, q);
 	link_remove(&q->news);
-	switch ((enum request_place)q->place) {
+	switch (q->place) {
 	case PLACE_QUEUE: link_remove(&q->link); break;
 	case PLACE_HELD:
 	case PLACE_END: break;

@@ -44,7 +44,7 @@ static size_t start_all(struct rig *rig, const char *text)
 	const struct dht_hash h = rig_hash(text);
 	size_t started = 0;
 
-	for (unsigned kind = 0; kind < REQUEST_KINDS; kind++) {
+	for (enum request_kind kind = 0; kind < REQUEST_KINDS; kind++) {
 		struct request_spec spec = {.kind = kind, .hash = &h, .server = -1};
 		if (kind != REQUEST_UNWATCH && kind != REQUEST_LEARN)
 			started += requester_start(rig->r, &spec) != NULL;

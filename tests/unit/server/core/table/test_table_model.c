@@ -179,7 +179,8 @@ static void op_merge(struct model *m)
 		m->now_ms - 500 + rng_below(&m->rng, hash == CROWDED ? 60000 : 10000));
 
 	int want = merge_cell(m, c, &r);
-	assert_int_equal(table_merge(m->table, &key, &r, rng_below(&m->rng, 2), m->now_ms), want);
+	enum table_origin origin = rng_below(&m->rng, 2) ? TABLE_COPY : TABLE_CLIENT;
+	assert_int_equal(table_merge(m->table, &key, &r, origin, m->now_ms), want);
 }
 
 /* Checks that a record from the table is also in the model. */
