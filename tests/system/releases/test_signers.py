@@ -382,17 +382,25 @@ class Seeded(SignersTest):
                     *self.ignored())
         self.files, self.is_held = self.first, False
 
+    def start_again(self, node):
+        """Waits for the follower's report, without which a first signer is refused."""
+        self.follow(node.serve())
+        if self.is_held:
+            self.row(node, "waits for its turn")
+        else:
+            self.row(node, state="complete")
+
     def switch(self):
         """Restarts a machine, and may leave it off."""
         if self.off:
-            self.follow(self.off.serve())
+            self.start_again(self.off)
         node = self.draw.choice([node for node in self.nodes if node != self.off])
         self.off = None
         node.switch_off()
         if self.draw.randrange(2):
             self.off = node
         else:
-            self.follow(node.serve())
+            self.start_again(node)
 
     def ignored(self):
         return ("--ignore", self.off.ip) if self.off else ()
