@@ -81,6 +81,7 @@ static void only_what_is_known_is_written(void **)
 	assert_true(has_field((struct report){.state = REPORT_WAITING}, "bytesPerSecond"));
 	assert_true(has_field((struct report){.state = REPORT_FETCHING}, "bytesPerSecond"));
 	assert_true(has_field((struct report){.is_shared = true}, "shared"));
+	assert_true(has_field((struct report){.is_hindered = true}, "hindered"));
 }
 
 UNIT_MAIN()
