@@ -31,6 +31,12 @@ static struct history_fetch new_fetch(const struct publication *p)
 
 /* ---- Every release ---- */
 
+static int refuse_unanswered(struct publication *p)
+{
+	return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer", "try again",
+		"nothing is published, because no machine has sent the channel's signers");
+}
+
 int publication_find_grant(struct publication *p)
 {
 	uint32_t term = grant_term_of(last_number(p));
@@ -53,34 +59,40 @@ int publication_find_grant(struct publication *p)
 		return 0;
 	}
 	if (!fetch.was_answered)
-		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer", "try again",
-			"nothing is published, because no machine has sent the channel's signers");
+		return refuse_unanswered(p);
 	return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
 		"use another --signing-key, or ask the owner to name it with --signers",
 		"this key is not among the signers of %s, which the owner has set with release %u",
 		p->channel.name, term * GRANT_TERM_NUMBERS);
 }
 
+static int refuse_next_term(struct publication *p)
+{
+	return fault_set(p->fault, EXIT_FAILED, "full", RENEW,
+		"no further release is signed, because the signers have used up their numbers");
+}
+
 /* The owner's ordinary release must not slip into the next term, which would revoke all grants. */
-static bool may_leave_term(struct publication *p)
+static int check_leaving_term(struct publication *p)
 {
 	if (!publication_is_by_owner(p))
-		return false;
+		return refuse_next_term(p);
 	if (grant_term_of(last_number(p)) == 0)
-		return true;
+		return 0;
 	struct history_fetch fetch = new_fetch(p);
 	history_fetch_signers(&fetch, &p->fleet.view);
-	return fetch.was_answered && fetch.history.signers.count == 0;
+	if (fetch.history.signers.count > 0)
+		return refuse_next_term(p);
+	return fetch.was_answered ? 0 : refuse_unanswered(p);
 }
 
 int publication_authorise(struct publication *p, uint32_t highest)
 {
 	if (publication_find_grant(p) != 0)
 		return p->fault->status;
-	if (p->given->signers || highest < grant_next_term(last_number(p)) || may_leave_term(p))
+	if (p->given->signers || highest < grant_next_term(last_number(p)))
 		return 0;
-	return fault_set(p->fault, EXIT_FAILED, "full", RENEW,
-		"no further release is signed, because the signers have used up their numbers");
+	return check_leaving_term(p);
 }
 
 void publication_warn_of_few_numbers(const struct publication *p)
