@@ -43,8 +43,7 @@ def sentence(text):
 
 def counters():
     groups = {"STATS_REQUESTS": "requests", "STATS_ANSWERS": "answers", "STATS_DROPS": "drops",
-              "STATS_EVENTS": "events", "STATS_PEER_DROPS": "peerDrops",
-              "STATS_CLUSTER": "cluster"}
+              "STATS_EVENTS": "events", "STATS_PEER_DROPS": "peerDrops"}
     lists = rows_of("src/server/core/io/stats.h")
     lines = []
     for macro, group in groups.items():

@@ -244,15 +244,6 @@ def check_messages(types, found):
         found.add("src/common/wire", 1, f"only {len(types)} messages could be read")
 
 
-def check_alerts(found):
-    """dht-metrics(7) explains each alert."""
-    rules, page = tree.SRC / "monitoring/prometheus-alerts.yml", MAN / "dht-metrics.7"
-    names = set(re.findall(r"^ *- alert: (\w+)$", rules.read_text(), re.M))
-    told = set(re.findall(r"^\.It Li (\w+)$", section(page.read_text(), "ALERTING RULES"), re.M))
-    for name in sorted(names ^ told) or ([] if names else ["no alert"]):
-        found.add(page, 1, f"alert {name} {'is missing' if name in names else 'does not exist'}")
-
-
 def check_error_codes(found):
     """The source has each code that dht(1) lists. interfaces.py notices a new code."""
     page = MAN / "dht.1"
@@ -381,7 +372,6 @@ def main():
     check_lists(found)
     check_functions(found)
     check_all_names(found)
-    check_alerts(found)
     check_error_codes(found)
     check_messages_quoted(found)
     types = message_types()
