@@ -31,6 +31,7 @@ OWN = re.compile(r"^(lib)?dht")
 ALL = {0, 1, 2, 3, 4, 5, 6, 7, 8, 78}
 # For a page that does not explain its program's global options: the page that does.
 OPTIONS_OF = {"dht-share.1": "dht.1"}
+FOREIGN_MESSAGES = {"not found"}  # containerd prints it
 STATUSES = {"dht.1": ALL, "dhtctl.8": ALL, "dhtd.8": {0, 1, 2, 8, 78}}
 
 
@@ -203,21 +204,27 @@ def check_all_names(found):
     check_names("dht-control.7", methods, varlink, found)
 
 
+def source_strings():
+    """The string literals of the source, one on each line. A comment is no proof of a message."""
+    token = r"""(?s)/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)"""
+    return "\n".join(re.sub(r'"\s+"', "", text) for path in tree.files(["src"], [".c", ".h"])
+                     for text in re.findall(token, path.read_text()) if text)
+
+
 def check_messages_quoted(found):
-    """Checks that each message that these documents explain exists in the source. In the guide it
-    begins an item, a row or a heading. '...' and the name of a setting stand for text that is
-    filled in at run time."""
-    source = "".join(path.read_text() for path in tree.files(["src"], [".c", ".h"]))
-    source = re.sub(r'"\s+"', "", source)
-    for name, pattern in (("doc/troubleshooting.md", r'^(?:-|\||#+) "((?:[^"\n]|", ")*)"'),
-                          ("man/dht-storage.7", r"^\.It Do (.*) Dc$")):
+    """Checks that each message that these documents quote exists in the source. '...', an HTTP
+    status and the name of a setting stand for text that is filled in at run time."""
+    source = source_strings()
+    for name, pattern in (("doc/troubleshooting.md", r'"([^"]*)"'),
+                          ("man/dht-storage.7", r"\bDo (.*?) Dc\b")):
         text = (tree.SRC / name).read_text()
-        quotes = list(re.finditer(pattern, text, re.M))
+        quotes = list(re.finditer(pattern, text))
         if not quotes:
             found.add(name, 1, "no message could be read")
         for match in quotes:
-            for piece in re.split(r' Dc , Do |", "|\.\.\.|(?<=cluster\.)\w+', match.group(1)):
-                if piece.strip() not in source:
+            message = " ".join(match[1].split())
+            for piece in re.split(r"\.\.\.|(?<=cluster\.)\w+|(?<=answered )\d+$", message):
+                if piece.strip() not in source and message.lower() not in FOREIGN_MESSAGES:
                     found.add(name, line_of(text, match.start()), f"no message has '{piece}'")
 
 
