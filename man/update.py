@@ -74,24 +74,38 @@ def events():
     return lines + [".El"]
 
 
-def settings(build, *file):
-    """None when mkconf is not built. file: "share" for share.conf."""
+def items(text):
+    """The lines of a list of settings, in groups: its start, each setting, and its end."""
+    return [item.splitlines() for item in re.split(r"(?m)^(?=\.It Ic |\.El$)", text)]
+
+
+def wrapped(lines):
+    """Each sentence begins a line, and a long default may be broken into several."""
+    return [piece for line in lines
+            for sentence in re.split(r"(?<=[a-z0-9]\.) (?=[A-Z])", line)
+            for piece in textwrap.wrap(sentence, 80, break_on_hyphens=False)]
+
+
+def settings(build, page, *file):
+    """None when mkconf is not built. file: "share" for share.conf. The paragraphs that follow a
+    setting's first one say when to change it. They are written in the page and stay, because in
+    the table they would also change the files of etc, about which dpkg then asks."""
     mkconf = pathlib.Path(build) / "mkconf"
     if not mkconf.exists():
         return None
     run = subprocess.run([str(mkconf.resolve()), "manual", *file], text=True, check=True,
                          stdout=subprocess.PIPE)
-    # Each sentence begins a line, and a long default may be broken into several.
-    return [piece for line in run.stdout.splitlines()
-            for sentence in re.split(r"(?<=[a-z0-9]\.) (?=[A-Z])", line)
-            for piece in textwrap.wrap(sentence, 80, break_on_hyphens=False)]
+    present = "\n".join(split((SRC / "man" / page).read_text(), "settings")[1])
+    advice = {item[0]: item[item.index(".Pp"):] for item in items(present) if ".Pp" in item}
+    return [line for item in items(run.stdout)
+            for line in (*wrapped(item), *advice.get(item[0], ()))]
 
 
 def lists(build):
     """(page, list's name) → its lines, or None when they cannot be made here."""
     return {
-        ("dht.conf.5", "settings"): settings(build),
-        ("dht-share.conf.5", "settings"): settings(build, "share"),
+        ("dht.conf.5", "settings"): settings(build, "dht.conf.5"),
+        ("dht-share.conf.5", "settings"): settings(build, "dht-share.conf.5", "share"),
         ("dht-metrics.7", "counters"): counters(),
         ("dht-metrics.7", "events"): events(),
     }
