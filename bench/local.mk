@@ -24,7 +24,7 @@ CLEANFILES += bench/cluster bench/echo bench/load bench/pace bench/ring bench/ta
 
 # Runs a command, and writes what it prints into the target's section of bench/RESULTS.md.
 record = BUILDDIR='$(abs_top_builddir)' python3 -B $(top_srcdir)/bench/results.py $@
-EXTRA_DIST += bench/RESULTS.md bench/isolate.py bench/results.py bench/servers.py
+EXTRA_DIST += bench/MODELS.md bench/RESULTS.md bench/isolate.py bench/results.py bench/servers.py
 
 # Requests beside their baselines: as root, a quarter of an hour. AGAINST is another build's folder.
 # BENCH has further options of run.py, such as '--rows refresh,get --storage off --seconds 0.2'.

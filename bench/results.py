@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-2-Clause
-"""Keeps bench/RESULTS.md, in which each benchmark has a section.
+"""Keeps bench/RESULTS.md, in which each benchmark has a section. Those of the simulations are in
+bench/MODELS.md instead.
 
     bench/results.py TARGET COMMAND...
 
@@ -24,7 +25,13 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
-RESULTS = TOP / "bench/RESULTS.md"
+RESULTS, MODELS = TOP / "bench/RESULTS.md", TOP / "bench/MODELS.md"
+SIMULATIONS = {"bench-cluster", "bench-fleet", "bench-places", "bench-troubles"}
+MODELS_HEAD = """# Results of the models
+
+These simulations run dht's code in virtual time. Repeat them to judge a change to the cluster or to
+the line. [RESULTS.md](RESULTS.md) has the figures that were measured with the real programs.
+"""
 INTRODUCTION = """Each section is written by the command in its heading, which is run in the build
 folder. Only ratios carry over to another machine. Below each table are its legend and method."""
 # The server first, then files. A section that is not named here comes last.
@@ -121,17 +128,22 @@ def headlines(sections: dict[str, str]) -> Iterator[Sequence[str]]:
 
 
 def read_sections() -> dict[str, str]:
-    parts = re.split(r"^## make (.+)\n", RESULTS.read_text() if RESULTS.exists() else "",
-                     flags=re.M)
-    return dict(zip(parts[1::2], parts[2::2]))
+    sections: dict[str, str] = {}
+    for path in filter(pathlib.Path.exists, (RESULTS, MODELS)):
+        parts = re.split(r"^## make (.+)\n", path.read_text(), flags=re.M)
+        sections.update(zip(parts[1::2], parts[2::2]))
+    return sections
 
 
 def write_sections(sections: dict[str, str]) -> None:
-    names = [name for name in dict.fromkeys([*ORDER, *sections]) if name in sections]
+    texts = {name: f"## make {name}\n\n{sections[name].strip()}\n"
+             for name in (*ORDER, *sections) if name in sections}
     RESULTS.write_text("\n".join([
         "# Measured figures\n",
         *table(["case", "result", "command"], headlines(sections), INTRODUCTION),
-        *(f"## make {name}\n\n{sections[name].strip()}\n" for name in names)]))
+        *(text for name, text in texts.items() if name not in SIMULATIONS)]))
+    MODELS.write_text("\n".join([
+        MODELS_HEAD, *(text for name, text in texts.items() if name in SIMULATIONS)]))
 
 
 def write_section(target: str, body: str) -> None:
@@ -150,7 +162,7 @@ def main() -> None:
             print(line, end="", flush=True)
             lines.append(line)
     if process.returncode != 0:
-        sys.exit(f"{sys.argv[2]} has failed, so {RESULTS} stays as it is")
+        sys.exit(f"{sys.argv[2]} has failed, so the section of {sys.argv[1]} stays as it is")
     output = "".join(lines).rstrip()
     write_section(sys.argv[1], output if output.startswith("| ") else f"```\n{output}\n```")
 

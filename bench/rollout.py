@@ -34,6 +34,13 @@ from rollout_case import (CASES, LEGEND, LONG, TITLE_WIDTH, Job, case, crossings
                           has_folder, indexed, measure, release, running, sharing, time_of)
 
 HERE = pathlib.Path(__file__).resolve().parent
+TABLE_LEGEND = f"""\
+A row without a fault is one run. Some rows name the place of their fault.
+The other programs do not use TLS.
+A row that says "in seconds" is not bound by the link, so its TIME and MEDIAN are seconds.
+For a change of 9 bytes, COPIES is in units of 200 kB.
+a slow origin: it limits each connection to a sixth of the link's speed.
+{rollout_racks.LEGEND}"""
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
          "dht_plain:32 torrent_long:16 dht_long:16 url:16 bucket:4 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
@@ -661,7 +668,7 @@ def main() -> None:
         failed |= any(run.returncode != 0 for run in runs)
         for rows in zip(*(run.stdout.splitlines() for run in runs)):
             print(median_and_worst(rows) if name in FAULTY else rows[0], flush=True)
-    print(f"\n{LEGEND}\n{(rollout_faults if is_faults else rollout_racks).LEGEND}")
+    print(f"\n{LEGEND}\n{rollout_faults.LEGEND if is_faults else TABLE_LEGEND}")
     if args.jobs > 1:
         print(f"--jobs {args.jobs}: of the rows with faults that need little CPU time, up to "
               f"that many runs were made at a\n  time, with at most {MACHINES_AT_ONCE} machines. "

@@ -18,16 +18,13 @@ from links import Bench, Host
 LEGEND = """\
 A row with a fault is the run with the median TIME of nine. WORST is the highest TIME of those,
   followed by the highest CROSS. Each run chooses the dead and the slow machine at random from its
-  own seed, unless the row names the place. Each other row is one run.
+  own seed.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
-  packets' headers alone make 1.05. With racks it runs from the first start to the last end.
-  A row that says "in seconds" is not bound by the link, so its TIME and MEDIAN are seconds.
+  packets' headers alone make 1.05.
 MEDIAN: the wait of the middle machine.
 COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
-  For a change of 9 bytes, COPIES is in units of 200 kB.
-a slow origin: it limits each connection to a sixth of the link's speed.
 key: the machines have a share key, as they have by default, so all that they send each other is
-  TLS. The other programs do not use TLS.
+  TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 TITLE_WIDTH = 52
 LONG = 8  # times the size, for a download of more than a minute

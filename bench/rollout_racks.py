@@ -16,7 +16,8 @@ LEGEND = f"""\
 Racks, zones, sites: size and speeds are {SCALE} of the above. Machines are dealt out at random,
   and start {GAP * 1000:g} ms apart. A rack's link has the speed of a machine's, a wide rack's
   {WIDE_RACK} times that, and a zone's {WIDE} times. The link between the sites has
-  half of a machine's speed, and a round trip of 30 ms."""
+  half of a machine's speed, and a round trip of 30 ms. TIME runs from the first start to the
+  last end."""
 
 
 def lay_out(bed: Bench, count: int, links: list[tuple[float, float]],

@@ -3,6 +3,7 @@
 import pathlib
 import sys
 import unittest
+from unittest import mock
 
 import lab
 
@@ -28,6 +29,18 @@ class Ratios(unittest.TestCase):
 
         self.assertIn("5.11", headlines("5.11")[0])
         self.assertEqual(headlines("unclear"), [])
+
+
+class Sections(lab.FolderTest):
+    def test_a_simulation_stays_out_of_the_users_file(self):
+        users, models = self.folder / "users", self.folder / "models"
+        with mock.patch.multiple(results, RESULTS=users, MODELS=models):
+            for target, body in (("bench-fleet", "first"), ("bench-http", "measured"),
+                                 ("bench-places", "kept"), ("bench-fleet", "second")):
+                results.write_section(target, body)
+        for path, bodies in (users, ["measured"]), (models, ["second", "kept"]):
+            self.assertEqual([line for line in path.read_text().splitlines() if line.isalpha()],
+                             bodies)
 
 
 if __name__ == "__main__":
