@@ -9,7 +9,8 @@
 
 AsyncClient is the same for asyncio. The manual page is dht-python(7).
 """
-from ._asyncio import AsyncClient, AsyncKept, AsyncWatch
+import typing as _typing
+
 from ._blocking import Client, Kept, Watch
 from ._values import (ConfigError, Error, Event, Hash, Hashes, KeptState, PartialError, Provider,
                       Receipt, Refused, Unavailable, parse_hash)
@@ -17,3 +18,16 @@ from ._values import (ConfigError, Error, Event, Hash, Hashes, KeptState, Partia
 __all__ = ["AsyncClient", "AsyncKept", "AsyncWatch", "Client", "ConfigError", "Error", "Event",
            "Hash", "Hashes", "Kept", "KeptState", "PartialError", "Provider", "Receipt", "Refused",
            "Unavailable", "Watch", "parse_hash"]
+
+if _typing.TYPE_CHECKING:
+    from ._asyncio import AsyncClient, AsyncKept, AsyncWatch
+else:
+    def __getattr__(name: str) -> object:
+        """Imports asyncio on first use, because that takes longer than all the rest."""
+        if name not in __all__:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        from . import _asyncio
+        return getattr(_asyncio, name)
+
+    def __dir__() -> "list[str]":
+        return sorted({*globals(), *__all__})

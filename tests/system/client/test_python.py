@@ -199,6 +199,15 @@ class Module(lab.FolderTest):
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         return run.stdout.splitlines()
 
+    def test_asyncio_is_imported_when_it_is_used(self):
+        self.assertEqual(self.run_program("""
+            import sys, dht
+            dht.Client().get(b"a")
+            print("AsyncKept" in dir(dht), hasattr(dht, "Other"), "asyncio" in sys.modules)
+            from dht import *
+            print(AsyncClient.__name__, "asyncio" in sys.modules)
+            """), ["True False False", "AsyncClient True"])
+
     def with_green_threads(self, module, patch):
         """One green thread waits for an event that another one causes. Their descriptors are too
         large for select(2)."""
