@@ -16,7 +16,7 @@ from . import _library
 from ._engine import FAILING_MS, SILENT_MS, Engine, Result, closed, resolve
 from ._library import lib
 from ._values import (Error, Event, Hash, Hashes, KeptState, PartialError, Provider, Receipt,
-                      error_of, pack_hash, pack_hashes, provider_of)
+                      error_of, pack_hash, pack_hashes, providers_of)
 
 T = TypeVar("T")
 News = Union[Event[Any], Error, None]  # of a watch; None: it is closed
@@ -113,7 +113,7 @@ class Get(Bulk["dict[Any, list[Provider]]"]):
 
     def take(self, one: Hash, status: int, answer: Any) -> None:
         fields = answer[0]
-        self.found[one] = [provider_of(p) for p in fields.providers[:fields.provider_count]]
+        self.found[one] = providers_of(fields.providers, fields.provider_count)
 
     def result(self) -> dict[Hash, list[Provider]]:
         return {one: self.found[one] for one in self.hashes if one in self.found}
@@ -178,7 +178,7 @@ class Watching:
             del self.requests[number], self.engine.receivers[number]
             self.why = error_of(error)
         else:
-            self.tell(Event(EVENT_KINDS[kind], one, provider_of(provider[0])))
+            self.tell(Event(EVENT_KINDS[kind], one, providers_of(provider, 1)[0]))
 
     def advance(self) -> None:
         self.engine.silent_ms = self.engine.silent_ms or SILENT_MS

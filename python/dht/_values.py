@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import ctypes
+import functools
 import ipaddress
+import itertools
 import math
 import socket
-from collections.abc import Iterable
+import struct
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, Generic, Literal, NamedTuple, TypeVar, Union
 
 from . import _library
@@ -18,6 +21,8 @@ H = TypeVar("H", bound=Hash)  # results have their hashes in the type that the c
 H_co = TypeVar("H_co", bound=Hash, covariant=True)
 
 _V4_MAPPED = bytes(10) + b"\xff\xff"
+_PROVIDER = struct.Struct("16sHI")  # struct dht_provider
+ADDRESSES_KEPT = 32768  # as text; they take about 5 MB
 
 
 class Provider(NamedTuple):
@@ -147,6 +152,7 @@ def checked(name: str, value: float, most: int) -> int:
     return math.ceil(value)
 
 
+@functools.lru_cache(typed=True)  # parsing the address would be a large part of a single put
 def put_options(ip: str | None, port: int, ttl: float = 0) -> _library.PutOptions:
     packed = None if ip is None else ipaddress.ip_address(ip).packed
     if packed and len(packed) == 4:
@@ -154,8 +160,24 @@ def put_options(ip: str | None, port: int, ttl: float = 0) -> _library.PutOption
     return _library.PutOptions(packed, checked("port", port, 65535), checked("ttl", ttl, 2**32 - 1))
 
 
-def provider_of(given: _library.Provider) -> Provider:
-    ip = bytes(given.ip)
-    text = (socket.inet_ntoa(ip[12:]) if ip.startswith(_V4_MAPPED) else
-            socket.inet_ntop(socket.AF_INET6, ip))
-    return Provider(text, given.port, given.ttl_s)
+class _AddressTexts(dict[bytes, str]):
+    """Formats each address once, because the same machines provide many hashes."""
+
+    def __missing__(self, ip: bytes) -> str:
+        if len(self) >= ADDRESSES_KEPT:
+            self.clear()
+        text = self[ip] = (socket.inet_ntoa(ip[12:]) if ip.startswith(_V4_MAPPED) else
+                           socket.inet_ntop(socket.AF_INET6, ip))
+        return text
+
+
+_texts = _AddressTexts()
+
+
+def providers_of(array: Any, count: int) -> list[Provider]:
+    """Converts an array of struct dht_provider. Reading its fields through ctypes, or calling
+    Provider() for each, takes several times as long."""
+    fields = _PROVIDER.iter_unpack(ctypes.string_at(array, count * _PROVIDER.size))
+    rows = [(_texts[ip], port, ttl) for ip, port, ttl in fields]
+    new: Callable[..., Provider] = tuple.__new__
+    return list(map(new, itertools.repeat(Provider), rows))

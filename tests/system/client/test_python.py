@@ -57,6 +57,18 @@ class Module(lab.FolderTest):
         self.assertIn(found[one][0].ttl, range(1, 61))
         self.assertEqual((self.client.get_many([]), self.client.put([])), ({}, (0, [])))
 
+    def test_many_providers_of_both_families(self):
+        one, wanted = hashes(1)[0], {}
+        for i in range(1, 101):
+            ip, port = f"192.0.2.{i}" if i % 2 else f"2001:db8::{i}", 650 * i
+            wanted[ip, port] = self.client.put(one, ip=ip, port=port, ttl=900 + i % 3 * 300).ttl
+        with unittest.mock.patch.multiple(dht._values, ADDRESSES_KEPT=7):
+            for found in self.client.get(one), self.client.get_many([one])[one]:
+                self.assertCountEqual([(p.ip, p.port) for p in found], wanted)
+                for p in found:
+                    self.assertIn(wanted[p.ip, p.port] - p.ttl, range(300))
+            self.assertLessEqual(len(dht._values._texts), 7)
+
     def test_more_than_a_slice_from_several_threads(self):
         many = hashes(17000)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
