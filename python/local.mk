@@ -4,6 +4,7 @@ EXTRA_DIST += pyproject.toml \
 	python/dht/__init__.py \
 	python/dht/_asyncio.py \
 	python/dht/_blocking.py \
+	python/dht/_direct.py \
 	python/dht/_engine.py \
 	python/dht/_library.py \
 	python/dht/_tasks.py \

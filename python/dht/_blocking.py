@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import queue
 import weakref
-from collections.abc import Iterable
-from typing import Any, Generic, overload
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, TypeVar, overload
 
-from . import _tasks
+from . import _direct, _tasks
 from ._engine import start_engine
 from ._values import (Error, Event, H, H_co, Hash, Hashes, KeptState, Provider, Receipt,
-                      put_options)
+                      pack_hash, put_options)
+
+T = TypeVar("T")
 
 
 class Watch(Generic[H_co]):
@@ -103,9 +105,16 @@ class Client:
             self._engine.close()  # the caller gets no object to close
             raise
 
+    def _try_directly(self, call: Callable[..., T | None], hashes: Hashes,
+                      options: Any = None) -> T | None:
+        if not isinstance(hashes, (bytes, str)) or self._engine.cannot_answer():
+            return None
+        return self._engine.direct.attempt(call, pack_hash(hashes), options)
+
     def get(self, one: Hash) -> list[Provider]:
         """Returns the providers of the hash, in random order."""
-        return self.get_many([one])[one]
+        found = self._try_directly(_direct.get, one)
+        return self.get_many([one])[one] if found is None else found
 
     @overload
     def get_many(self, hashes: bytes) -> dict[bytes, list[Provider]]: ...
@@ -129,8 +138,9 @@ class Client:
     def put(self, hashes: Hashes, *, ip: str | None = None, port: int = 0,
             ttl: float = 0) -> Receipt[Any]:
         """Announces that this machine, or ip, has the hashes, for ttl seconds."""
-        change = _tasks.Change(self._engine, hashes, put_options(ip, port, ttl))
-        return self._engine.wait(change.submit())
+        options = put_options(ip, port, ttl)
+        return (self._try_directly(_direct.put, hashes, options) or
+                self._engine.wait(_tasks.Change(self._engine, hashes, options).submit()))
 
     @overload
     def drop(self, hashes: bytes, *, ip: str | None = None, port: int = 0) -> Receipt[bytes]: ...
@@ -140,8 +150,9 @@ class Client:
     def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt[Any]: ...
     def drop(self, hashes: Hashes, *, ip: str | None = None, port: int = 0) -> Receipt[Any]:
         """Withdraws what was announced with this ip and port."""
-        change = _tasks.Change(self._engine, hashes, put_options(ip, port), drop=True)
-        return self._engine.wait(change.submit())
+        options = put_options(ip, port)
+        return (self._try_directly(_direct.drop, hashes, options) or
+                self._engine.wait(_tasks.Change(self._engine, hashes, options, drop=True).submit()))
 
     @overload
     def watch(self, hashes: bytes) -> Watch[bytes]: ...

@@ -3,8 +3,8 @@
 
 A handle belongs to one thread. Other threads submit work to it and get a future, which the blocking
 interface waits for and the one for asyncio awaits. So renewals and watches go on whatever the
-program does. Only submit(), close(), release(), wait() and the checks beside it may be called from
-other threads.
+program does. Only submit(), close(), release(), wait(), the checks beside it and direct.attempt()
+may be called from other threads.
 
 A finalizer may call the client at any time: in the engine's own thread, in the middle of another
 call, or while the interpreter shuts down and no other thread can run. So nobody waits for the
@@ -28,6 +28,7 @@ from concurrent.futures import Future, InvalidStateError
 from typing import Any, Protocol, TypeVar
 
 from . import _library
+from ._direct import Direct
 from ._library import lib
 from ._values import Error, Unavailable, checked, error_of
 
@@ -81,6 +82,7 @@ def closed() -> Error:
 class Engine:
     def __init__(self, options: _library.Options, profile: bytes | None) -> None:
         self.handle = ctypes.c_void_p()
+        self.direct = Direct(options, profile)
         self.ended: Result[None] = Result()
         self.ended.set_running_or_notify_cancel()  # so that nobody can cancel it
         self.tasks: set[Task] = set()
@@ -152,6 +154,7 @@ class Engine:
 
     def close(self) -> Result[None]:
         self._closing = True
+        self.direct.close()
         self._ring()
         if not self.gone():
             return self.ended
@@ -239,6 +242,7 @@ class Engine:
         except Exception as error:
             refusal = error
         self._refusal = refusal
+        self.direct.close()
         self.receivers.clear()
         for task in list(self.tasks):
             task.abandon()

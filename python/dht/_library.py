@@ -2,8 +2,8 @@
 """libdht's structs and functions for ctypes, as dht.h declares them."""
 import ctypes
 import os
-from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char_p, c_int, c_size_t, c_uint8,
-                    c_uint16, c_uint32, c_void_p)
+from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char, c_char_p, c_int, c_size_t,
+                    c_uint8, c_uint16, c_uint32, c_void_p)
 
 HASH_MAX = 64
 BELOW_QUORUM = 1  # of enum dht_status
@@ -30,6 +30,10 @@ class PutOptions(Structure):
     _fields_ = [("ip", c_char_p), ("port", c_uint16), ("ttl_s", c_uint32)]
 
 
+class Trip(Structure):
+    _fields_ = [("server", c_char * 54), ("round_trip_us", c_uint32), ("tries", c_uint32)]
+
+
 class KeepState(Structure):
     _fields_ = [("hashes", c_size_t), ("leaving", c_size_t), ("pending", c_size_t),
                 ("failed", c_size_t), ("ttl_s", c_uint32), ("error", c_int)]
@@ -42,9 +46,12 @@ Event = CFUNCTYPE(None, c_size_t, c_void_p, c_int, c_int, POINTER(Provider))
 
 _PUT = POINTER(PutOptions)
 _PROTOTYPES: "dict[str, tuple[type | None, list[type]]]" = {
+    "dht_answers_free": (None, [POINTER(Answer), c_size_t]),
     "dht_cancel": (None, [c_void_p, c_void_p]),
     "dht_close": (None, [c_void_p]),
+    "dht_drop": (c_int, [c_void_p, c_char_p, c_size_t, _PUT, c_void_p]),
     "dht_fd": (c_int, [c_void_p]),
+    "dht_get": (c_int, [c_void_p, c_char_p, c_size_t, POINTER(POINTER(Answer))]),
     "dht_granted_ttl_s": (c_uint32, [c_void_p]),
     "dht_hash_parse": (c_int, [c_char_p, c_char_p]),
     "dht_keep_add": (c_int, [c_void_p, c_char_p, c_size_t]),
@@ -54,10 +61,13 @@ _PROTOTYPES: "dict[str, tuple[type | None, list[type]]]" = {
     "dht_keep_open": (c_int, [c_void_p, _PUT, c_size_t, POINTER(c_void_p)]),
     "dht_keep_remove": (c_int, [c_void_p, c_char_p, c_size_t]),
     "dht_keep_state": (None, [c_void_p, POINTER(KeepState)]),
+    "dht_last_trip": (None, [c_void_p, POINTER(Trip)]),
     "dht_look_up_again": (c_int, [c_void_p, c_uint32]),
     "dht_open_configured": (c_int, [POINTER(c_void_p), POINTER(Options), c_char_p, c_char_p,
                                     c_size_t]),
     "dht_process": (c_int, [c_void_p]),
+    "dht_put": (c_int, [c_void_p, c_char_p, c_size_t, _PUT, c_void_p, POINTER(c_uint32)]),
+    "dht_set_learning": (None, [c_void_p, c_bool]),
     "dht_start_drop": (c_void_p, [c_void_p, c_char_p, _PUT, Done, c_size_t]),
     "dht_start_get": (c_void_p, [c_void_p, c_char_p, Done, c_size_t]),
     "dht_start_put": (c_void_p, [c_void_p, c_char_p, _PUT, Done, c_size_t]),

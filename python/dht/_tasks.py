@@ -90,6 +90,7 @@ class Bulk(Generic[T]):
         errors = {code: error_of(code) for code in set(self.failed.values())}
         failed = {one: errors[code] for one, code in self.failed.items()}
         if not failed:
+            self.engine.direct.follow(self.engine.handle)
             resolve(self.future, self.result())
         elif len(failed) == len(self.hashes):
             self.engine.silent_ms = FAILING_MS

@@ -3,6 +3,7 @@
 import asyncio
 import concurrent.futures
 import gc
+import math
 import os
 import pickle
 import re
@@ -23,6 +24,38 @@ from python_module import PATIENT, WHERE, dht, hashes
 
 def places(providers):
     return sorted(map(str, providers))
+
+
+# The start of a program whose client has had an answer, and whose server is silent from then on.
+# received() waits until the server has got a request for a hash, and returns it with its sender.
+SILENCED = """
+import os, signal, socket, threading, time, dht
+dht._direct.NEAR_US = dht._direct.LEASE_S = float("inf")
+relay, server = socket.socket(type=socket.SOCK_DGRAM), socket.socket(type=socket.SOCK_DGRAM)
+relay.bind(("{relay}", {port}))
+server.connect(("{server}", {port}))
+def received(one):
+    while one not in (request := relay.recvfrom(2048))[0]:
+        pass
+    return request
+def answer(request, sender):
+    server.send(request)
+    relay.sendto(server.recv(2048), sender)
+def beside(call):
+    threading.Thread(target=call).start()
+def interrupt(one, handler):
+    main, handlers = threading.get_ident(), [handler]
+    def send():  # repeatedly, because Python misses a signal that comes just before it waits
+        received(one)
+        while handlers:
+            signal.pthread_kill(main, signal.SIGINT)
+            time.sleep(0.1)
+    signal.signal(signal.SIGINT, lambda *args: handlers and handlers.pop()(*args))
+    beside(send)
+client = dht.Client("{relay}", timeout=60)
+beside(lambda: answer(*received(b"first")))
+client.get(b"first")
+"""
 
 
 class Module(lab.FolderTest):
@@ -68,6 +101,44 @@ class Module(lab.FolderTest):
                 for p in found:
                     self.assertIn(wanted[p.ip, p.port] - p.ttl, range(300))
             self.assertLessEqual(len(dht._values._texts), 7)
+
+    def with_the_shortcut_open(self, *servers):
+        """Returns a client that takes the shortcut however busy the machine is."""
+        patch = unittest.mock.patch.multiple(dht._direct, TRY_MS=60000, NEAR_US=math.inf,
+                                             LEASE_S=math.inf)
+        patch.start()
+        self.addCleanup(patch.stop)
+        client = self.open(*servers, **PATIENT)
+        client.get(b"first")
+        return client
+
+    def test_a_single_call_does_not_need_the_client_s_thread(self):
+        nobody, one, go = lab.address(), hashes(1)[0], threading.Event()
+        client = self.with_the_shortcut_open(f"{nobody},{self.server.address}")
+        held = client._engine.submit(lambda done: done.set_result(go.wait(lab.PATIENCE)))
+        self.assertEqual(client.put(one, ttl=60, **WHERE), (60, []))
+        self.assertEqual(places(client.get(one.hex())), ["192.0.2.1:80"])
+        self.assertEqual(client.drop(one, **WHERE), (0, []))
+        self.assertEqual(client.get(one), [])
+        go.set()
+        self.assertTrue(held.result())
+        self.assertRaises(dht.Refused, client.put, one, ip="224.0.0.1")
+
+    def test_single_calls_from_several_threads_leave_no_descriptor(self):
+        def use(port):
+            one = b"port %d" % port
+            client.put(one, ip="192.0.2.1", port=port)
+            return [provider.port for provider in client.get(one)]
+
+        self.client.close()
+        gc.collect()
+        before = set(os.listdir("/proc/self/fd"))
+        client, ports = self.with_the_shortcut_open(), range(1, 200)
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            self.assertEqual(list(pool.map(use, ports)), [[port] for port in ports])
+        client.close()
+        self.assertRaisesRegex(dht.Error, "closed", client.get, b"a")
+        lab.wait_for(lambda: set(os.listdir("/proc/self/fd")) <= before, "all are closed")
 
     def test_more_than_a_slice_from_several_threads(self):
         many = hashes(17000)
@@ -178,6 +249,7 @@ class Module(lab.FolderTest):
         kept.close()
 
     def test_a_child_process_is_told_to_make_its_own_client(self):
+        self.client = self.with_the_shortcut_open()
         child = os.fork()
         if child == 0:
             try:
@@ -211,6 +283,10 @@ class Module(lab.FolderTest):
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         return run.stdout.splitlines()
 
+    def run_silenced(self, text, python=sys.executable, patch=""):
+        start = SILENCED.format(relay=lab.address(), server=self.server.address, port=lab.PORT)
+        return self.run_program(patch + start + textwrap.dedent(text), python)
+
     def test_asyncio_is_imported_when_it_is_used(self):
         self.assertEqual(self.run_program("""
             import sys, dht
@@ -219,6 +295,35 @@ class Module(lab.FolderTest):
             from dht import *
             print(AsyncClient.__name__, "asyncio" in sys.modules)
             """), ["True False False", "AsyncClient True"])
+
+    def test_the_client_s_thread_repeats_a_single_call_that_gets_no_answer(self):
+        self.assertEqual(self.run_silenced("""
+            beside(lambda: received(b"lost") and answer(*received(b"lost")))
+            print(client.put(b"lost", ip="192.0.2.1", ttl=60).ttl)
+            beside(lambda: answer(*received(b"next")))  # which is sent only once
+            print(client.get(b"next"))
+            """), ["60", "[]"])
+
+    def test_ctrl_c_interrupts_a_single_call(self):
+        self.assertEqual(self.run_silenced("""
+            interrupt(b"silent", signal.default_int_handler)
+            try:
+                client.get(b"silent")
+            except KeyboardInterrupt:
+                print("interrupted")
+            client.close()
+            """), ["interrupted"])
+
+    def test_a_thread_or_a_signal_handler_closes_the_client_during_a_single_call(self):
+        for close in ('beside(lambda: received(b"silent") and client.close())',
+                      'interrupt(b"silent", lambda *_: client.close())'):
+            self.assertEqual(self.run_silenced(f"""
+                {close}
+                try:
+                    client.get(b"silent")
+                except dht.Error as error:
+                    print(error)
+                """), ["the client is closed"])
 
     def with_green_threads(self, module, patch):
         """One green thread waits for an event that another one causes. Their descriptors are too
@@ -240,6 +345,15 @@ class Module(lab.FolderTest):
                     waiter.join()
                 print(client.get(b"{module}"))
             """, python), ["192.0.2.1:80", "[]"])
+        # Only another green thread can end the server's silence. A call that blocked the process
+        # would give up its first request, and wait for ever for the answer to a second one.
+        self.assertEqual(self.run_silenced("""
+            for call in client.get, client.put, client.drop:
+                one = b"green " + call.__name__.encode()
+                beside(lambda: answer(*received(one)))
+                call(one)
+                print(call.__name__)
+            """, python, patch), ["get", "put", "drop"])
 
     def test_eventlet(self):
         self.with_green_threads("eventlet", "import eventlet; eventlet.monkey_patch()")
