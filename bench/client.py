@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TypeVar
 
 HASH_BYTES = 20
+S = TypeVar("S")
 T = TypeVar("T")
 
 
@@ -131,8 +132,8 @@ def benches(build: pathlib.Path, baseline: pathlib.Path | None,
                for i, one in enumerate([build, baseline] if baseline else [build])]
 
 
-def take_turns(both: Sequence[Bench], rounds: int, run: Callable[[Bench], T]) -> list[list[T]]:
-    """The results of each build. They go first in turns."""
+def take_turns(both: Sequence[S], rounds: int, run: Callable[[S], T]) -> list[list[T]]:
+    """The results of each contender. They go first in turns."""
     found: list[list[T]] = [[] for _ in both]
     for number in range(rounds):
         for one, own in list(zip(both, found))[::-1 if number % 2 else 1]:

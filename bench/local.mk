@@ -32,6 +32,25 @@ bench: bench/echo bench/load bench/tracker dhtd dht dhtctl
 	other='$(AGAINST)'; python3 -B $(top_srcdir)/bench/run.py --build $(abs_top_builddir) \
 		$${other:+--against "$$other"} $(BENCH)
 
+# libdht, Python and the commands, beside Valkey: as root, up to five minutes. AGAINST is another
+# build's folder. BENCH has options of interfaces.py, such as '--rows Python --rounds 20'.
+# Debian 12 has no server that gives a field its own lifetime, so VALKEY is made from conda-forge.
+.PHONY: bench-interfaces
+VALKEY = $(abs_top_builddir)/valkey
+EXTRA_PROGRAMS += bench/calls
+CLEANFILES += bench/calls
+EXTRA_DIST += bench/calls.py bench/interfaces.py
+bench_calls_SOURCES = bench/calls.c
+bench_calls_CPPFLAGS = $(AM_CPPFLAGS) -isystem $(VALKEY)/include
+bench_calls_LDFLAGS = $(AM_LDFLAGS) -pthread -R $(VALKEY)/lib -Wl,--enable-new-dtags
+bench_calls_LDADD = libdht.la $(VALKEY)/lib/libhiredis.so
+bench-interfaces: dhtd dht dhtctl
+	test -e $(VALKEY)/bin/valkey-server || micromamba create -y -q -p $(VALKEY) \
+		--override-channels -c conda-forge 'valkey-server>=9' libhiredis python redis-py hiredis
+	$(MAKE) $(AM_MAKEFLAGS) bench/calls
+	other='$(AGAINST)'; python3 -B $(top_srcdir)/bench/interfaces.py --build $(abs_top_builddir) \
+		--valkey $(VALKEY) $${other:+--against "$$other"} $(BENCH)
+
 # The table and the ring alone: bytes and nanoseconds.
 .PHONY: bench-table
 bench-table: bench/ring bench/table

@@ -13,6 +13,7 @@ A benchmark prints each of its tables with show(), and its progress to standard 
 from __future__ import annotations
 
 import itertools
+import math
 import os
 import pathlib
 import platform
@@ -35,11 +36,12 @@ the line. [RESULTS.md](RESULTS.md) has the figures that were measured with the r
 INTRODUCTION = """Each section is written by the command in its heading, which is run in the build
 folder. Only ratios carry over to another machine. Below each table are its legend and method."""
 # The server first, then files. A section that is not named here comes last.
-ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
-         "bench-table", "bench-cluster", "bench-rollout", "bench-faults", "bench-updates",
-         "bench-wire", "bench-releases", "bench-machines", "bench-fleet", "bench-places",
-         "bench-troubles", "bench-http", "bench-folder"]
+ORDER = ["bench", "bench-interfaces", "bench-restart", "bench-failover", "bench-storage",
+         "bench-wear", "bench-tracker", "bench-table", "bench-cluster", "bench-rollout",
+         "bench-faults", "bench-updates", "bench-wire", "bench-releases", "bench-machines",
+         "bench-fleet", "bench-places", "bench-troubles", "bench-http", "bench-folder"]
 UNCLEAR = "unclear"  # in place of a ratio
+ROUNDS_MIN = 6  # for median_range()
 
 
 def ratio(these: Sequence[float], those: Sequence[float], digits: int = 2) -> str:
@@ -48,6 +50,22 @@ def ratio(these: Sequence[float], those: Sequence[float], digits: int = 2) -> st
     of_rounds = statistics.median(this / that for this, that in zip(these, those, strict=True))
     of_medians = statistics.median(these) / statistics.median(those)
     return UNCLEAR if (of_rounds - 1) * (of_medians - 1) < 0 else f"{of_rounds:.{digits}f}"
+
+
+def median_range(values: Sequence[float]) -> tuple[float, float]:
+    """The true median lies between these two of the values, 19 times out of 20. That takes six
+    values or more."""
+    ordered = sorted(values)
+    outside = max(0, math.floor(len(values) / 2 - 0.98 * math.sqrt(len(values))) - 1)
+    return ordered[outside], ordered[-1 - outside]
+
+
+def beside(own: Sequence[float], theirs: Sequence[float]) -> list[str]:
+    """Two cells: their costs divided by ours, with the range, and what that says of ours."""
+    low, high = median_range([their / our for their, our in zip(theirs, own)])
+    digits = 3 if high < 0.1 else 2
+    return [f"**{ratio(theirs, own, digits)}** ({low:.{digits}f} to {high:.{digits}f})",
+            "worse" if high < 1 else "better" if low > 1 else "the same"]
 
 
 def rate_beside_echo(row: Sequence[str]) -> str:

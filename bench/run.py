@@ -60,7 +60,6 @@ AGAINST = """ The other build is commit {commit}. This build is *worse* if the w
 
 REDIS, ECHO, OPENTRACKER, SMALLER = "Redis", "echo", "opentracker", "a tenth of the records"
 AGAINST_TITLES = ["other build, µs", "ratio (range)", "this build is"]
-ROUNDS_MIN = 6  # for median_range()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -170,20 +169,9 @@ class Contest(contextlib.ExitStack):
         return "\n\n".join(part.rstrip() for part in parts)
 
 
-def median_range(values: Sequence[float]) -> tuple[float, float]:
-    """The true median lies between these two of the values, 19 times out of 20. That takes six
-    values or more."""
-    ordered = sorted(values)
-    outside = max(0, math.floor(len(values) / 2 - 0.98 * math.sqrt(len(values))) - 1)
-    return ordered[outside], ordered[-1 - outside]
-
-
 def beside(own: Sequence[float], theirs: Sequence[float]) -> list[str]:
     """Three cells: the other's cost, the ratio with its range, and what that says of ours."""
-    low, high = median_range([their / our for their, our in zip(theirs, own)])
-    return [f"{statistics.median(theirs):.3f}",
-            f"**{results.ratio(theirs, own)}** ({low:.2f} to {high:.2f})",
-            "worse" if high < 1 else "better" if low > 1 else "the same"]
+    return [f"{statistics.median(theirs):.3f}", *results.beside(own, theirs)]
 
 
 def measure_row(args: argparse.Namespace, row: Row, storage: str) -> list[str]:
@@ -245,16 +233,10 @@ def list_of(choices: Sequence[str]) -> Callable[[str], list[str]]:
     return parse
 
 
-def build_folder(text: str) -> pathlib.Path:
-    if not pathlib.Path(text, "dhtd").exists():
-        raise argparse.ArgumentTypeError(f"{text} has no dhtd")
-    return pathlib.Path(text).resolve()
-
-
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
-    parser.add_argument("--build", type=build_folder, required=True)
-    parser.add_argument("--against", type=build_folder, metavar="BUILD")
+    parser.add_argument("--build", type=servers.build_folder, required=True)
+    parser.add_argument("--against", type=servers.build_folder, metavar="BUILD")
     parser.add_argument("--rows", type=list_of(NAMES), default=NAMES, help=",".join(NAMES))
     parser.add_argument("--storage", type=list_of(["off", "default"]), default=["default"])
     parser.add_argument("--rounds", type=int, default=11)
@@ -263,8 +245,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--profile", action="store_true")
     parser.add_argument("--functions", type=int, default=14, help="in a profile")
     args = parser.parse_args()
-    if args.rounds < ROUNDS_MIN:
-        parser.error(f"a range takes at least {ROUNDS_MIN} rounds")
+    if args.rounds < results.ROUNDS_MIN:
+        parser.error(f"a range takes at least {results.ROUNDS_MIN} rounds")
     return args
 
 

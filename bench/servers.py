@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Starts the servers that run.py compares, fills them with records, and puts a load on them.
-
-Each server has one thread for requests. They need a network namespace of their own (isolate.py).
+"""Starts the servers that run.py and interfaces.py compare, fills them with records, and puts a
+load on them. They need a network namespace of their own (isolate.py).
 """
 from __future__ import annotations
 
+import argparse
 import contextlib
 import itertools
 import json
@@ -22,6 +22,12 @@ REDIS_A_SECOND = 600_000  # about; redis-benchmark takes a number of requests, n
 ADDRESSES = (f"127.77.{n // 250}.{n % 250 + 1}" for n in itertools.count())
 
 
+def build_folder(text: str) -> pathlib.Path:
+    if not pathlib.Path(text, "dhtd").exists():
+        raise argparse.ArgumentTypeError(f"{text} has no dhtd")
+    return pathlib.Path(text).resolve()
+
+
 def pinned(words: Sequence[object]) -> list[str]:
     """Servers and load share one CPU, and none of them preempts another when it wakes. So requests
     wait whenever a server runs, as they do at a busy one, and it does not pay for waking its
@@ -36,11 +42,13 @@ def output_of(*words: object) -> str:
 
 
 class Servers(contextlib.ExitStack):
-    """Processes that serve together. tools: the build that has the load generators."""
+    """Processes that serve together. tools: the build that has the load generators.
+    pins: each has one thread for requests, and is pinned(); else it runs as it would for a user."""
 
-    def __init__(self, tools: pathlib.Path, folder: pathlib.Path, count: int = 1) -> None:
+    def __init__(self, tools: pathlib.Path, folder: pathlib.Path, count: int = 1,
+                 pins: bool = True) -> None:
         super().__init__()
-        self.tools = tools
+        self.tools, self.pins = tools, pins
         self.addresses = list(itertools.islice(ADDRESSES, count))
         self.folder = folder / self.addresses[0]
         self.folder.mkdir()
@@ -50,8 +58,8 @@ class Servers(contextlib.ExitStack):
 
     def start(self, *words: object) -> None:
         log = self.enter_context((self.folder / "log").open("a"))
-        process = self.enter_context(
-            subprocess.Popen(pinned(words), stdout=log, stderr=log))
+        process = self.enter_context(subprocess.Popen(
+            pinned(words) if self.pins else list(map(str, words)), stdout=log, stderr=log))
         self.callback(process.kill)
         self.pids.append(process.pid)
 
@@ -89,6 +97,8 @@ class Servers(contextlib.ExitStack):
 
 
 class Dhtd(Servers):
+    metrics_port = 0  # none
+
     def serve(self, build: pathlib.Path, records: int, stores: bool, tracker: bool = False) -> None:
         """Starts one dhtd, or a cluster with a key. stores: storage.mode is the default."""
         for address, conf in self.configure(records, stores, tracker):
@@ -112,11 +122,13 @@ class Dhtd(Servers):
         for address in self.addresses:
             own = self.folder / address
             own.mkdir(0o700)
-            lines = [f'listen: {{ address = "{address}"; workers = 1; }};',
+            lines = [f'listen: {{ address = "{address}"; {"workers = 1; " * self.pins}}};',
                      f'records: {{ max_records = {max(2 * records, 10_000_000)}; }};',
                      f'control: {{ socket = "{own}/control"; admin_group = ""; }};',
                      f'storage: {{ path = "{own}"; }};' if stores
                      else 'storage: { mode = "off"; };']
+            if self.metrics_port:
+                lines.append(f'metrics: {{ listen = "{address}:{self.metrics_port}"; }};')
             if tracker:
                 lines.append(f"tracker: {{ enabled = true; port = {TRACKER_PORT}; }};")
             if len(self.addresses) > 1:
@@ -175,6 +187,28 @@ class Redis(Servers):
         output_of("redis-benchmark", "-q", "-h", self.addresses[0], "-c", 6, "-P", depth,
                   "-r", self.records, "-n", count, name, REDIS_KEY + "__rand_int__", *rest)
         return self.micros_for_each(count)
+
+
+class Valkey(Servers):
+    def serve(self, programs: pathlib.Path) -> None:
+        """Starts a primary and its replicas. Each appends to a file, and syncs that each second."""
+        primary, *replicas = self.addresses
+        for address in self.addresses:
+            (self.folder / address).mkdir()
+            self.start(programs / "valkey-server", "--bind", address, "--protected-mode", "no",
+                       "--dir", self.folder / address, "--save", "", "--rdbcompression", "no",
+                       "--appendonly", "yes", "--auto-aof-rewrite-percentage", 0,
+                       "--repl-diskless-sync-delay", 0,
+                       *(["--replicaof", primary, "6379"] if address in replicas else []))
+        self.await_port()
+        until = time.monotonic() + PATIENCE_S
+        while True:
+            info = output_of(programs / "valkey-cli", "-h", primary, "INFO")
+            if "\nloading:0" in info and info.count("state=online") == len(replicas):
+                return
+            if time.monotonic() > until:
+                raise RuntimeError("the replicas do not come online")
+            time.sleep(0.1)
 
 
 def settle(started: Sequence[Servers]) -> None:

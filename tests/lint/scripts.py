@@ -11,7 +11,7 @@ FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "p
            "archive", "systemd"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
          "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py", "bench/wear.py",
-         "man/make_site.py", "man/website", "tests/lint/site_markup.py"]
+         "bench/interfaces.py", "man/make_site.py", "man/website", "tests/lint/site_markup.py"]
 
 
 def shell_scripts():
