@@ -47,7 +47,8 @@ static const struct mode {
 } modes[] = {
 	{.name = "get", .type = GET},
 	{.name = "get-miss", .type = GET, .misses = true},
-	{.name = "echo", .type = GET, .echoed = true},
+	{.name = "echo-get", .type = GET, .echoed = true},
+	{.name = "echo-lookup", .type = LOOKUP, .echoed = true},
 	{.name = "lookup", .type = LOOKUP},
 	{.name = "lookup-miss", .type = LOOKUP, .misses = true},
 	{.name = "refresh", .type = ANNOUNCE},
@@ -120,6 +121,8 @@ static bool is_right(const struct load *l, const uint8_t *answer, size_t len)
 
 	if (m->type == GET)
 		return len == 3u + (m->echoed ? HASH_LEN : m->misses ? 0 : 16);
+	if (m->echoed)
+		return answer[0] == LOOKUP && len == 18 + l->each * (1 + HASH_LEN);
 	if (m->type == LOOKUP)
 		return answer[0] == PROVIDERS && len == 11 + l->each * (m->misses ? 11 : 11 + 22);
 	return answer[0] == DONE && len == 16 + l->each && !memcmp(answer + 16, stored, l->each);

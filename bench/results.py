@@ -78,14 +78,14 @@ def rate_beside_echo(row: Sequence[str]) -> str:
 # rows there, and the result. In that, {0[2]} is the third number in the rest of the first row. A
 # function gets the numbers of each row instead.
 HEADLINES: list[tuple[str, str, list[str], str | Callable[..., str]]] = [
-    ("single lookups", "bench", ["GET that finds one provider"], rate_beside_echo),
+    ("single lookups", "bench", [r"LOOKUP of one(?= \| [\d.]+ \| echo)"], rate_beside_echo),
     ("lookups, 30 in a datagram", "bench", ["LOOKUP of 30, all found"],
      "Redis needs {0[2]} times dhtd's CPU time"),
     ("a BitTorrent announce", "bench", ["BEP 15 announce[^|]*"],
      "opentracker needs {0[2]} times dhtd's CPU time"),
     ("restarts under load", "bench-restart", [r"(?=\d)"], "{0[1]} of {0[0]} requests are lost"),
-    ("40 MB to 32 machines, at 40 Mbit/s", "bench-rollout",
-     ["dht fetch, key +32", "libtorrent, with dhtd as its tracker +32"],
+    ("a download of a minute on 16 machines", "bench-rollout",
+     ["a download of 64 s: dht fetch, key +16", "a download of 64 s: libtorrent +16"],
      "{0[0]} times as long as one download (libtorrent: {1[0]})"),
     ("45 MB to 15 machines in 4 racks, at 6 Mbit/s, with one dead machine and one with half the "
      "uplink, chosen at random", "bench-faults",

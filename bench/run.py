@@ -43,7 +43,7 @@ records.
 
 dhtd and its baseline take turns, {rounds} rounds of {seconds:g} s each. What a server does between
 its turns counts too. Redis gets pipelines of 40 `SET … EX` or 16 GET, and echo is a bare UDP echo
-server."""
+server, which gets the same requests as dhtd. `dht get` and libdht send LOOKUP."""
 STORED = """ Redis appends to a file that it syncs each second. A run is too short for the snapshots
 that dhtd writes every few minutes."""
 CLIENT_METHOD = """\
@@ -86,7 +86,7 @@ ROWS = [
     Row("miss3", "LOOKUP of 30 that nobody has, three servers", "lookup-miss", 30, 3),
     Row("get", "GET that finds one provider", "get", baseline=ECHO),
     Row("get-miss", "GET that finds nobody", "get-miss"),
-    Row("lookup-one", "LOOKUP of one", "lookup"),
+    Row("lookup-one", "LOOKUP of one", "lookup", baseline=ECHO),
     Row("refresh-one", "refresh of one", "refresh"),
     Row("tracker", "BEP 15 announce, 10,000 torrents of 100 peers", "load", 0,
         baseline=OPENTRACKER, swarms="10000x100"),
@@ -136,7 +136,7 @@ class Contest(contextlib.ExitStack):
         if name == ECHO:
             self.add(echo := servers.Echo(args.build, self.folder))
             echo.serve()
-            return functools.partial(echo.load, "echo", 1, args.seconds)
+            return functools.partial(echo.load, f"echo-{self.row.mode}", 1, args.seconds)
         self.add(redis := servers.Redis(args.build, self.folder))
         redis.serve(args.records, self.stores)
         command = ("SET IPport EX 1800", 40) if self.row.mode == "refresh" else ("GET", 16)

@@ -30,6 +30,15 @@ class Ratios(unittest.TestCase):
         self.assertIn("5.11", headlines("5.11")[0])
         self.assertEqual(headlines("unclear"), [])
 
+    def test_single_lookups_are_quoted_only_beside_the_echo(self):
+        def headlines(row):
+            return [result for _, result, _ in results.headlines({"bench": row})]
+
+        self.assertEqual(
+            headlines("| LOOKUP of one | 4.000 | echo | 3.2 | **0.80** (0.7 to 0.9) |"),
+            ["250,000 a second on one core, at 1.2 times the CPU time of a bare UDP echo"])
+        self.assertEqual(headlines("| LOOKUP of one | 7.183 |  |  |  |"), [])
+
 
 class Sections(lab.FolderTest):
     def test_a_simulation_stays_out_of_the_users_file(self):
