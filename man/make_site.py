@@ -142,8 +142,17 @@ class Site:
             title = (TOP / f"doc/{guide}.md").read_text("utf-8").partition("\n")[0]
             self.names[f"{name}(7)"] = self.places[f"doc/{guide}.md"], title.removeprefix("# ")
 
+    def title_of(self, guide: str, anchor: str) -> str:
+        """The title of a guide. That of README.md is only the project's name, so a link to one of
+        its sections gets the section's heading."""
+        headings = dict(re.findall(r'<h\d id="([^"]*)">(.*?)</h\d>',
+                                   with_anchors(self.guides[guide])))
+        heading = headings.get(anchor) if guide == "README.md" else None
+        return f"<cite>{heading or next(iter(headings.values()), guide)}</cite>"
+
     def link_paths(self, source: str, body: str) -> str:
-        """Turns a guide's links to files of the tree into links of the site."""
+        """Turns a guide's links to files of the tree into links of the site. The site has no
+        Markdown files, so a link that shows such a name shows the page's title instead."""
         def link(match: re.Match[str]) -> str:
             name, mark, anchor = html.unescape(match[1]).partition("#")
             if not name or "://" in name:
@@ -155,7 +164,9 @@ class Site:
                 address = f"{self.addresses.source}/{urllib.parse.quote(path)}"
             else:
                 return match[2]
-            return f'<a href="{html.escape(address + mark + anchor)}">{match[2]}</a>'
+            shows_name = path in self.guides and plain(match[2]).endswith(".md")
+            text = self.title_of(path, anchor) if shows_name else match[2]
+            return f'<a href="{html.escape(address + mark + anchor)}">{text}</a>'
         return re.sub(r'(?s)<a href="([^"]*)">(.*?)</a>', link, body)
 
     def link_names(self, page: str, body: str) -> str:

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The web site of `make html` is whole, with and without a forge: each link leads to a file and an
-anchor that exist, each page can be reached from the first, and none has lost a word. Its index
-has each command, option and setting, and it shows no address of its own but those of the build."""
+anchor that exist, and shows no name of a Markdown file. Each page can be reached from the first,
+and none has lost a word. Its index has each command, option and setting, and it shows no address of
+its own but those of the build."""
 import html.parser
 import os
 import pathlib
@@ -69,6 +70,8 @@ def check_links(folder, pages, found):
         for link in page.links:
             if link_error(pages, path, link):
                 found.add(path.relative_to(folder), 1, f"a dead link: {link}")
+        for name in re.findall(r"<a [^>]*>(?:<\w+>)*([^<]*\.md)<", path.read_text()):
+            found.add(path.relative_to(folder), 1, f"a link shows {name} instead of a title")
     reached, new = set(), {folder / "index.html"}
     while new:
         reached |= new
@@ -87,8 +90,8 @@ def check_manual(folder, pages, found):
         if path not in listed:
             found.add(source, 1, "the site's index lacks it")
             continue
-        text = re.sub(r"\]\([^()]*\)|```\w+", "", source.read_text()) if source.suffix == ".md" \
-            else "\n".join(tree.rendered(source).splitlines()[1:])
+        text = re.sub(r"(\[\S*\.md)?\]\([^()]*\)|```\w+", "", source.read_text()) \
+            if source.suffix == ".md" else "\n".join(tree.rendered(source).splitlines()[1:])
         for word in set(re.findall(r"[A-Za-z]{4,}", text)):
             if word not in pages[path].text:
                 found.add(source, 1, f"its page in the site lacks the word {word}")
@@ -125,8 +128,10 @@ def check_news(folder, found):
     for tag, pattern in (("h2", r"dht \d\S*$"), ("h3", r"  [A-Z][a-z ]*$"), ("li", r"  \* ")):
         if body.count(f"<{tag}") < len(re.findall(f"(?m)^{pattern}", news)):
             found.add("NEWS", 1, f"its page lacks a <{tag}> for a line that begins with {pattern}")
-    words = html.unescape(re.sub("<[^>]*>", "", body)).split()
-    if words != re.sub(r"(?m)^ *\* ", "", news).split():
+    text = html.unescape(re.sub("<[^>]*>", "", re.sub("<cite>.*?</cite>", "title.md", body)))
+    words = [re.sub(r"[\w/-]+\.md\b", "GUIDE", one).split()
+             for one in (text, re.sub(r"(?m)^ *\* ", "", news))]
+    if words[0] != words[1]:
         found.add("NEWS", 1, "its page has other words")
 
 
