@@ -24,6 +24,8 @@ INODE = "its inode number"  # stands for that number in an extended attribute
 
 CLUSTER_KEY, SHARE_KEY, NEXT_SHARE_KEY, CLIENT_KEY, SIGNING_SEED = (
     bytes(range(first, first + 32)) for first in (0, 32, 64, 96, 128))
+SIGNER_SEEDS = {"ann": bytes(range(160, 192)), "ci": bytes(range(192, 224))}
+SERVER_NAME = "dht.example"  # through which a machine has joined
 OWNER = 61001  # a user who shares a folder by hand
 
 # (hash, address, port)
@@ -183,13 +185,16 @@ def load(kind):
     return sorted(map(Sample, (FOLDER / kind).glob("*.json")), key=lambda one: one.version)
 
 
-def each(kind):
+def each(kind, since=(0,)):
     """A decorator that makes a case for each sample of this kind, as test_NAME_0_5_0. The method
-    gets the sample as its argument."""
+    gets the sample as its argument. since: the first version that stores this kind. Until that is
+    released, there need be no sample."""
+    released = version_of((lab.TOP / "tests/releases").read_text().split()[-2])
+
     class Cases:
         def __init__(self, check):
             self.check, self.samples = check, load(kind)
-            assert self.samples, f"there is no sample in {FOLDER / kind}"
+            assert self.samples or since > released, f"there is no sample in {FOLDER / kind}"
 
         def __set_name__(self, owner, name):
             delattr(owner, name)

@@ -21,6 +21,7 @@ import unittest
 import faulty
 import fleet
 import isolation
+import joining
 import kept
 import lab
 import own_machine
@@ -179,6 +180,23 @@ class Tokens(own_machine.OwnEtc):
         save("tokens", tokens)
 
 
+@since(1, 5)
+class Client(joining.Machines):
+    def test_servers(self):
+        cluster, machine = self.cluster(1, 2), self.machine(21)
+        with open("/etc/hosts", "a") as hosts:
+            hosts.write(f"192.0.2.1 {samples.SERVER_NAME}\n")
+        machine.join(self.token(cluster, "--client"), "-S", samples.SERVER_NAME)
+        cluster.add(address="192.0.2.4")
+        known = machine.path(joining.KNOWN)
+        lab.wait_for(lambda: known.exists() and "192.0.2.4" in known.read_text(), "the new server")
+        folder = self.folder / "sample"
+        folder.mkdir()
+        for path in known, machine.path("client.ini.d/20-cluster.ini"):
+            shutil.copy(path, folder)
+        save("servers", folder)
+
+
 @since(1, 4)
 class Mirror(lab.FolderTest):
     def test_key_and_hosts(self):
@@ -239,6 +257,16 @@ class Fetches(ReleaseTest):
     def test_list(self):
         self.listed(self.target, samples.LISTED, samples.LISTED_MODES)
         save("list", self.target)
+
+    @since(1, 5)
+    def test_list_in_a_closed_folder(self):
+        folder = self.source / "closed/model"
+        write(folder, samples.LISTED)
+        folder.parent.chmod(0o700)
+        self.share()
+        self.is_shared(self.source)
+        output(lab.dht("index", folder))
+        save("list-closed", folder)
 
     def test_fetch(self):
         self.interrupt(sha(samples.PARTIAL), "-o", self.target / "file")
@@ -314,6 +342,21 @@ class Channels(BatchTest):
     def test_two_releases(self):
         self.publish(1, 2)
         self.save(publisher=self.origin, follower=self.node)
+
+    @since(1, 5)
+    def test_signers(self):
+        """Each term has a release of its first signer. The second term removes ann."""
+        people = {name: Signer(name, seed) for name, seed in samples.SIGNER_SEEDS.items()}
+        self.publish(1)
+        for number, names in (2, ["ann", "ci"]), (3, ["ci"]):
+            listed = self.folder / "signers"
+            listed.write_text("".join(f"{people[name].channel}\n" for name in names))
+            self.origin.publish("--signers", listed, *self.WAIT, name=self.channel)
+            write(self.origin.source, samples.release(number))
+            self.ends(self.origin.start(
+                "publish", self.channel, self.origin.source, "--label", f"v{number}", *self.WAIT,
+                "--signing-key", people[names[0]].save(self.folder / "signer.key")))
+        self.save(follower_signers=self.node)
 
     def test_a_waiting_follower(self):
         self.publish(1)

@@ -13,6 +13,7 @@ import faulty
 import fleet
 import lab
 import own_machine
+import samples
 from joining import KNOWN, NETWORK, WAIT, Machines
 
 DROP_IN = "client.ini.d/20-cluster.ini"
@@ -61,6 +62,22 @@ class Join(Machines):
         machine.join(self.token(cluster, "--client"), "-S", "dht.example")
         lab.wait_for(machine.path(KNOWN).exists, "the list of servers")
         self.assertEqual(machine.path(KNOWN).read_text().splitlines()[1], "dht.example")
+
+    @samples.each("servers", since=(1, 5))
+    def test_a_stored_list_of_servers_is_used(self, sample):
+        """The list begins with the host name, and only the list has 192.0.2.4."""
+        def answering():
+            return json.loads(machine.type("dht", "-o", "json", "ping").stdout)["server"]
+
+        cluster, machine = self.cluster(3, 4), self.machine(21)
+        with open("/etc/hosts", "a") as hosts:
+            hosts.write(f"192.0.2.3 {samples.SERVER_NAME}\n")
+        sample.unpack(self.folder)
+        machine.put(KNOWN, (self.folder / "servers").read_text())
+        machine.put(DROP_IN, (self.folder / "20-cluster.ini").read_text())
+        self.assertEqual(answering(), "192.0.2.3:8470")
+        cluster.servers[0].stop()
+        self.assertEqual(answering(), "192.0.2.4:8470")
 
     def test_another_folder_needs_no_restart(self):
         cluster, machine = self.cluster(1), self.machine(21)

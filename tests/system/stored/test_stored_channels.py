@@ -77,6 +77,24 @@ class Channels(BatchTest):
         publisher.publish("--rollback", *self.WAIT)
         self.is_at(node, 4, release(2))
 
+    @samples.each("follower-signers", since=(1, 5))
+    def test_a_follower_knows_the_signers_and_what_a_removed_one_released(self, sample):
+        def publish(name, *arguments, status=0):
+            key = Signer(name, samples.SIGNER_SEEDS[name]).save(self.folder / "signer.key")
+            return self.ends(self.origin.start("publish", self.channel, "--signing-key", key,
+                                               *arguments, *self.WAIT), status)
+
+        node = self.follow(self.machine(sample))
+        self.is_at(node, 20001, release(3))
+        self.assertEqual(
+            [(row["sequence"], row["by"], row.get("label")) for row in self.releases()],
+            [(20001, "ci", "v3"), (20000, "owner", "v2"), (10001, "ann", "v2"),
+             (10000, "owner", "v1"), (1, "owner", "v1")])
+        # No other machine has the grants, or the files of v2.
+        self.assertIn("not among the signers", publish("ann", "--rollback", "--to", 10001, status=4))
+        publish("ci", "--rollback", "--to", 10001)
+        self.is_at(node, 20002, release(2))
+
     @samples.each("follower-waiting")
     def test_a_follower_keeps_what_had_arrived(self, sample):
         (self.origin.shared / "late").write_bytes(samples.LATE["late"])

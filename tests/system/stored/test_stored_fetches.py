@@ -27,6 +27,16 @@ class Fetches(ReleaseTest):
                          (0o755, 0o644))
         self.assertEqual(self.index(), sha(text), "the folder keeps its hash")
 
+    @samples.each("list-closed", since=(1, 5))
+    def test_list_from_a_closed_folder(self, sample):
+        """The provider's copy is public, so only the list says that the target must be closed."""
+        text = (sample.unpack(self.source) / "SHA256SUMS").read_bytes()
+        self.share()
+        self.is_shared(self.source)
+        self.fetch(sha(text))
+        self.assertEqual(contents(self.target), {**samples.LISTED, "SHA256SUMS": text})
+        self.assertEqual(mode(self.target), 0o700)
+
     def has_sent_the_rest(self, source):
         self.assertEqual(source.gets(), [samples.ARRIVED])
         lab.wait_for(lambda: source.sent == REST, "the provider has counted its bytes")
