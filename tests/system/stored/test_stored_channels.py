@@ -91,7 +91,8 @@ class Channels(BatchTest):
             [(20001, "ci", "v3"), (20000, "owner", "v2"), (10001, "ann", "v2"),
              (10000, "owner", "v1"), (1, "owner", "v1")])
         # No other machine has the grants, or the files of v2.
-        self.assertIn("not among the signers", publish("ann", "--rollback", "--to", 10001, status=4))
+        self.assertIn("not among the signers",
+                      publish("ann", "--rollback", "--to", 10001, status=4))
         publish("ci", "--rollback", "--to", 10001)
         self.is_at(node, 20002, release(2))
 
