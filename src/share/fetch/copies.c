@@ -81,12 +81,19 @@ void copies_ask(
 static bool turns_out_public(
 	struct fetch *fetch, const struct dht_hash *hash, enum copies found, uint32_t wait_ms)
 {
-	if (found >= COPIES_PRIVATE)
-		return found == COPIES_PUBLIC;
-	if (found == COPIES_NOWHERE &&
-		dht_want(fetch->session->dht, hash, 1, wait_ms, NULL, NULL) != 0)
-		return false;
-	return fetch_has_public_copy(fetch, hash->bytes);
+	if (found == COPIES_NOWHERE && wait_ms > 0 &&
+		dht_want(fetch->session->dht, hash, 1, wait_ms, NULL, NULL) == 0)
+		copies_ask(fetch, hash, 1, &found);
+	return found == COPIES_UNKNOWN ? fetch_has_public_copy(fetch, hash->bytes)
+	                               : found == COPIES_PUBLIC;
+}
+
+bool copies_has_public(struct fetch *fetch, const struct dht_hash *hash)
+{
+	enum copies found = COPIES_UNKNOWN;
+
+	copies_ask(fetch, hash, 1, &found);
+	return !fetch->unanswered && turns_out_public(fetch, hash, found, 0);
 }
 
 const struct sums_entry *copies_find_unmarked(

@@ -13,6 +13,9 @@ enum copies : uint8_t { COPIES_UNKNOWN, COPIES_NOWHERE, COPIES_PRIVATE, COPIES_P
 void copies_ask(
 	struct fetch *fetch, const struct dht_hash *hashes, size_t count, enum copies *found);
 
+/* Whether a provider has a public copy. Unlike a lookup, it also works without a share key. */
+[[nodiscard]] bool copies_has_public(struct fetch *fetch, const struct dht_hash *hash);
+
 /* Returns a file that the list calls public, but of which no provider has a public copy; or NULL.
  * It waits up to wait_ms for a file to be announced. Afterwards, check fetch->unanswered. */
 [[nodiscard]] const struct sums_entry *copies_find_unmarked(

@@ -9,7 +9,6 @@
 #include "folder/hasher.h"
 #include "share/fetch/copies.h"
 #include "share/fetch/list_file.h"
-#include "share/peer_settings.h"
 #include "share/publish/publication.h"
 #include "share/peers/peer_error.h"
 #include "share/peers/peer_tls.h"
@@ -229,7 +228,7 @@ static int check_unseen_folder(struct publication *p)
 	struct fetcher f;
 
 	if (fetcher_init(&f, p->session, &conf, p->list.bytes) == 0 &&
-		(given->to || given->follows || !fetch_has_public_copy(&f.fetch, p->list.bytes)))
+		(given->to || given->follows || !copies_has_public(&f.fetch, &p->list)))
 		check_sources(p, &f.fetch, &p->sums);
 	fetcher_fini(&f);
 	return p->fault->status;
@@ -253,8 +252,8 @@ static int read_list(struct publication *p)
 			"the file list is private, so this user cannot check that it is one");
 	} else if (p->fault->status != 0) {
 		fault_hint(p->fault, "nothing is published");
-	} else if (check_privacy(p, &list.sums, "") == 0 && peer_settings_have_key() &&
-		   !(list.sums.is_index && list.is_public)) {
+	} else if (check_privacy(p, &list.sums, "") == 0 &&
+		   !(list.sums.is_index && copies_has_public(&f.fetch, &p->list))) {
 		check_sources(p, &f.fetch, &list.sums);
 	}
 	fetcher_fini(&f);
@@ -285,7 +284,7 @@ int publication_check_list(struct publication *p)
 			"nothing is published, because nobody has the file list %s", text);
 	else if (err != 0)
 		return connect_fault(p->session, err);
-	if (p->folder && peer_settings_have_key())
+	if (p->folder)
 		return check_unseen_folder(p);
 	return p->given->list ? read_list(p) : 0;
 }

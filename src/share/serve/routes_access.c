@@ -31,7 +31,7 @@ struct asker routes_asker(const struct routes *routes, const struct http_request
 struct opened routes_open(const struct asker *a, const uint8_t sha256[static 32], unsigned flags)
 {
 	struct folders *folders = a->routes->folders;
-	bool is_judged = a->is_guest || (a->routes->has_key && flags & ROUTES_JUDGE);
+	bool is_judged = a->is_guest || flags & ROUTES_JUDGE;
 	unsigned how = is_judged ? FOLDERS_PUBLIC : FOLDERS_ANY;
 	struct opened file = {};
 

@@ -375,7 +375,8 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 
 	w->asker = routes_asker(routes, w->request);
 	const struct opened file = routes_open(&w->asker, w->hash,
-		(is_head ? ROUTES_JUDGE : 0) | (continues ? ROUTES_CONTINUES : 0));
+		(is_head && routes->has_key ? ROUTES_JUDGE : 0) |
+			(continues ? ROUTES_CONTINUES : 0));
 	const int fd = file.fd;
 	const uint64_t size = file.size;
 	w->is_private = file.is_private;

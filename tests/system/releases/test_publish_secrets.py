@@ -135,6 +135,9 @@ class PrivateFiles(SecretsTest):
 
     def test_with_a_key_a_list_of_sha256sum_needs_public_files(self):
         self.use_share_key()
+        self.test_a_list_of_sha256sum_needs_public_files()
+
+    def test_a_list_of_sha256sum_needs_public_files(self):
         nodes, source = self.followers(1), self.origin.source
         public = {**{f"many/{n}": str(n).encode() for n in range(520)}, "none": b""}
 
@@ -154,9 +157,8 @@ class PrivateFiles(SecretsTest):
         self.origin.publish("--list", share_list("public", public), *self.WAIT)
         self.have(nodes, public)
 
-    def test_with_a_key_a_list_from_a_closed_folder_needs_its_mark(self):
-        self.use_share_key()
-        (node,), team = self.followers(1), self.origin.shared / "team"
+    def test_a_list_from_a_closed_folder_needs_its_mark(self):
+        team = self.origin.shared / "team"
         self.origin.source = self.folder / "made"
         write(self.origin.source, self.FILES)
         self.index()
@@ -164,6 +166,11 @@ class PrivateFiles(SecretsTest):
         self.origin.source = self.origin.source.rename(team / "app")
         listed = self.await_offers((team / "app/SHA256SUMS").read_bytes(), *self.FILES.values())
         self.assertIn("public copy of page,", self.ends(self.origin.sign("--list", listed), 1))
+
+    def test_with_a_key_a_list_from_a_closed_folder_is_published_with_its_mark(self):
+        self.use_share_key()
+        (node,) = self.followers(1)
+        self.test_a_list_from_a_closed_folder_needs_its_mark()
         self.origin.publish("--list", self.index(), *self.WAIT)
         self.assertFalse(node.current.stat().st_mode & stat.S_IXOTH)
 
