@@ -1,30 +1,54 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/copies.h"
 
+#include <search.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "session/session.h"
 #include "share/line/bulk.h"
 #include "share/peers/fanout.h"
 
-#define ASKED_MAX 32 /* providers for one question */
+#define ASKED_FIRST 32 /* providers; the others are asked only about what is not public then */
+#define ASKED_MAX   4096
 
 struct question {
 	const struct dht_hash *hashes;
 	enum copies *found;
+	size_t count;
 	char body[BULK_FILES_MAX * BULK_LINE_MAX];
-	struct fanout_target targets[ASKED_MAX];
-	size_t count, target_count;
+	const struct dht_answer *answers; /* the providers of each hash */
+	struct fanout_target *targets;    /* room for ASKED_MAX */
+	size_t target_count;
+	void *known;  /* a tree of the targets' addresses, for tsearch() */
 	bool has_gap; /* a provider does not know the question, and may have public copies */
 };
 
-static void add_target(struct question *q, struct lookup *l, struct addr at, const uint8_t *sha256)
+static int by_address(const void *a, const void *b)
 {
-	for (size_t i = 0; i < q->target_count; i++)
-		if (addr_equal(&q->targets[i].at, &at))
-			return;
-	if (q->target_count < ASKED_MAX && at.port != 0 && !lookup_is_barred(l, &at, sha256))
-		q->targets[q->target_count++].at = at;
+	const struct addr *x = a, *y = b;
+
+	return x->port != y->port ? x->port - y->port : memcmp(&x->ip, &y->ip, sizeof(x->ip));
+}
+
+static void keep_address(void *)
+{
+}
+
+/* Adds the providers of the files that are not known to be public, up to `most` in all. */
+static void add_targets(struct question *q, struct lookup *l, size_t most)
+{
+	for (size_t i = 0; i < q->count; i++) {
+		const struct dht_answer *a = &q->answers[i];
+		size_t count = q->found[i] == COPIES_PUBLIC ? 0 : a->provider_count;
+		for (size_t k = 0; k < count && q->target_count < most; k++) {
+			struct addr *at = &q->targets[q->target_count].at;
+			*at = lookup_address(&a->providers[k]);
+			q->target_count += at->port != 0 && !tfind(at, &q->known, by_address) &&
+			                   !lookup_is_barred(l, at, q->hashes[i].bytes) &&
+			                   tsearch(at, &q->known, by_address);
+		}
+	}
 }
 
 static bool take_reply(void *arg, size_t, const char *text, size_t len)
@@ -41,34 +65,51 @@ static bool take_reply(void *arg, size_t, const char *text, size_t len)
 	return public_count == q->count;
 }
 
-static void ask(struct fetch *fetch, struct question *q)
+static void ask_further(struct fetch *fetch, struct question *q, size_t most)
 {
 	struct lookup *l = fetch->download.lookup;
 	struct neighbours near = *fetch->near;
+	const size_t asked = q->target_count;
+
+	add_targets(q, l, most);
+	if (q->target_count == asked)
+		return;
+	neighbours_default(&near);
+	(void)fanout_ask(&(struct fanout_request){"privacy", q->hashes[0].bytes, q->body, &near,
+				 take_reply, q, .repeats = true},
+		q->targets + asked, q->target_count - asked);
+	for (size_t i = asked; i < q->target_count; i++)
+		if (q->targets[i].is_absent)
+			lookup_bar(l, &(struct peer_error){q->targets[i].at, PEER_ERR_SILENT, 0},
+				NULL, 0);
+}
+
+static void ask(struct fetch *fetch, struct question *q)
+{
 	struct dht_answer *answers = NULL;
 	size_t len = 0;
 
-	int err = dht_get(fetch->session->dht, q->hashes, q->count, &answers);
+	q->targets = calloc(ASKED_MAX, sizeof(*q->targets));
+	int err = q->targets ? dht_get(fetch->session->dht, q->hashes, q->count, &answers)
+	                     : DHT_ERR_MEMORY;
 	fetch->unanswered = err == DHT_ERR_PARTIAL ? 0 : err;
 	fetch->download.was_answered |= !fetch->unanswered;
 	for (size_t i = 0; !fetch->unanswered && i < q->count; i++) {
 		const struct dht_answer *a = &answers[i];
 		q->found[i] = a->provider_count || a->error ? COPIES_UNKNOWN : COPIES_NOWHERE;
-		for (size_t k = 0; k < a->provider_count; k++)
-			add_target(q, l, lookup_address(&a->providers[k]), q->hashes[i].bytes);
 		len += i > 0 ? bulk_write_line(q->hashes[i].bytes, 0, q->body + len) : 0;
 	}
-	dht_answers_free(answers, q->count);
-	neighbours_default(&near);
-	(void)fanout_ask(&(struct fanout_request){"privacy", q->hashes[0].bytes, q->body, &near,
-				 take_reply, q, .repeats = true},
-		q->targets, q->target_count);
-	for (const struct fanout_target *t = q->targets; t < q->targets + q->target_count; t++)
-		if (t->is_absent)
-			lookup_bar(l, &(struct peer_error){t->at, PEER_ERR_SILENT, 0}, NULL, 0);
+	q->answers = answers;
+	if (!fetch->unanswered) {
+		ask_further(fetch, q, ASKED_FIRST);
+		ask_further(fetch, q, ASKED_MAX);
+	}
 	for (size_t i = 0; q->has_gap && i < q->count; i++)
 		if (q->found[i] == COPIES_PRIVATE)
 			q->found[i] = COPIES_UNKNOWN;
+	tdestroy(q->known, keep_address);
+	dht_answers_free(answers, q->count);
+	free(q->targets);
 }
 
 void copies_ask(

@@ -6,6 +6,7 @@ import stat
 import subprocess
 
 import lab
+import webserver
 from channels import ChannelsTest, Node, contents, write
 
 
@@ -156,6 +157,21 @@ class PrivateFiles(SecretsTest):
         self.assertIn("public copy of secret,", error["message"])
         self.origin.publish("--list", share_list("public", public), *self.WAIT)
         self.have(nodes, public)
+
+    def test_one_public_copy_among_many_private_ones_is_found(self):
+        digest, asked = hashlib.sha256(b"model").hexdigest(), set()
+
+        class Provider(webserver.Handler):
+            def do_POST(self):
+                """The provider that is asked last has the public copy."""
+                asked.add(self.server.at)
+                self.reply(200, b"o" if len(asked) == 50 else b"p")
+
+        for _ in range(50):
+            ip, port = webserver.Server((lab.address(), 0), Provider).start(self).server_address
+            lab.dht("-S", self.server.address, "put", digest, "--ip", ip, "--port", str(port))
+        write(self.origin.source, {"list": (text := f"{digest}  model\n".encode())})
+        self.origin.publish("--list", self.await_offers(text))
 
     def test_a_list_from_a_closed_folder_needs_its_mark(self):
         team = self.origin.shared / "team"
