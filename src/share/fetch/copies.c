@@ -16,6 +16,7 @@ struct question {
 	const struct dht_hash *hashes;
 	enum copies *found;
 	size_t count;
+	bool is_about_list; /* the question is a GET, for copies_mark_all() */
 	char body[BULK_FILES_MAX * BULK_LINE_MAX];
 	const struct dht_answer *answers; /* the providers of each hash */
 	struct fanout_target *targets;    /* room for ASKED_MAX */
@@ -75,8 +76,9 @@ static void ask_further(struct fetch *fetch, struct question *q, size_t most)
 	if (q->target_count == asked)
 		return;
 	neighbours_default(&near);
-	(void)fanout_ask(&(struct fanout_request){"privacy", q->hashes[0].bytes, q->body, &near,
-				 take_reply, q, .repeats = true},
+	(void)fanout_ask(
+		&(struct fanout_request){"privacy", q->hashes[0].bytes,
+			q->is_about_list ? NULL : q->body, &near, take_reply, q, .repeats = true},
 		q->targets + asked, q->target_count - asked);
 	for (size_t i = asked; i < q->target_count; i++)
 		if (q->targets[i].is_absent)
@@ -144,12 +146,11 @@ const struct sums_entry *copies_find_unmarked(
 	struct dht_hash hashes[BULK_FILES_MAX];
 	enum copies found[BULK_FILES_MAX] = {};
 
-	for (size_t at = 0; sums->top == SUMS_PUBLIC && at < sums->count && !fetch->unanswered;) {
+	for (size_t at = 0; at < sums->count && !fetch->unanswered;) {
 		size_t count = 0;
 		for (; at < sums->count && count < BULK_FILES_MAX; at++) {
 			const struct sums_entry *e = &sums->entries[at];
-			if (!sums_is_file(e) || !sums_looks_public(sums, e->name) ||
-				memcmp(e->sha256, sums_empty_hash, sizeof(e->sha256)) == 0)
+			if (!sums_is_public_file(sums, e))
 				continue;
 			hashes[count] = (struct dht_hash){.len = sizeof(e->sha256)};
 			memcpy(hashes[count].bytes, e->sha256, sizeof(e->sha256));
@@ -162,4 +163,12 @@ const struct sums_entry *copies_find_unmarked(
 				return files[i];
 	}
 	return NULL;
+}
+
+bool copies_mark_all(struct fetch *fetch, const struct dht_hash *list)
+{
+	enum copies found = COPIES_UNKNOWN;
+
+	ask(fetch, &(struct question){list, &found, .count = 1, .is_about_list = true});
+	return found == COPIES_PUBLIC;
 }

@@ -21,4 +21,8 @@ void copies_ask(
 [[nodiscard]] const struct sums_entry *copies_find_unmarked(
 	struct fetch *fetch, const struct sums *sums, uint32_t wait_ms);
 
+/* For a guest, who may not read this list: whether one of its providers has a public copy of each
+ * file that the list calls public. Afterwards, check fetch->unanswered. */
+[[nodiscard]] bool copies_mark_all(struct fetch *fetch, const struct dht_hash *list);
+
 #endif

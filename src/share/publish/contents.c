@@ -234,6 +234,19 @@ static int check_unseen_folder(struct publication *p)
 	return p->fault->status;
 }
 
+/* A guest may publish a list that only the followers can read, if a provider has checked it. */
+static void check_private_list(struct publication *p, struct fetch *fetch)
+{
+	if (copies_mark_all(fetch, &p->list))
+		return;
+	if (fetch->unanswered)
+		connect_fault(p->session, fetch->unanswered);
+	else
+		fault_set(p->fault, EXIT_FAILED, "secret", PEER_PRIVATE_CURE,
+			"nothing is published, because this user may not read the file list, and "
+			"no machine confirms that it marks all of its private files");
+}
+
 /* Gets the list, to refuse a file that is none, and a list that would give private files away. */
 static int read_list(struct publication *p)
 {
@@ -244,12 +257,10 @@ static int read_list(struct publication *p)
 	list_file_init(&list, p->list.bytes);
 	if (fetcher_init(&f, p->session, &conf, list.sha256) == 0)
 		list_file_get(&list, &f, NULL, NULL);
-	/* The followers can read it, and the publisher signs only its hash. */
 	if (p->fault->status != 0 && f.fetch.download.refusal.kind == PEER_ERR_PRIVATE &&
 		peer_tls_is_guest()) {
 		*p->fault = (struct fault){};
-		console_warn(&p->session->console,
-			"the file list is private, so this user cannot check that it is one");
+		check_private_list(p, &f.fetch);
 	} else if (p->fault->status != 0) {
 		fault_hint(p->fault, "nothing is published");
 	} else if (check_privacy(p, &list.sums, "") == 0 &&

@@ -3,11 +3,14 @@
 #include <errno.h>
 
 #include "folder/folders.h"
+#include "list/sums.h"
+#include "share/line/bulk.h"
 #include "share/peers/head.h"
 #include "share/peers/peer_error.h"
 #include "share/serve/kept_files.h"
 #include "share/serve/routes_impl.h"
 #include "share/tls/encryption.h"
+#include "sys/fd.h"
 
 bool routes_trusts(const struct routes *routes, const struct http_request *r)
 {
@@ -44,6 +47,31 @@ struct opened routes_open(const struct asker *a, const uint8_t sha256[static 32]
 		file.fd = kept_files_open(a->routes->kept,
 			&(struct kept_key){sha256, a->ip, a->is_guest}, &file.size);
 	return file;
+}
+
+char routes_judge(const struct asker *a, const uint8_t sha256[static 32])
+{
+	const struct opened file = routes_open(a, sha256, ROUTES_JUDGE);
+
+	fd_close(file.fd);
+	return file.is_private ? BULK_PRIVATE : file.fd >= 0 ? BULK_PUBLIC : BULK_ABSENT;
+}
+
+char routes_judge_list(const struct asker *a, const uint8_t sha256[static 32])
+{
+	struct sums sums = {};
+	uint64_t size;
+	int fd = folders_open(a->routes->folders, sha256, &size, FOLDERS_ANY);
+
+	if (fd < 0)
+		return BULK_ABSENT;
+	bool is_right = size <= ROUTES_LIST_MAX && sums_read(&sums, fd, "", &(struct fault){}) == 0;
+	for (size_t i = 0; is_right && i < sums.count; i++)
+		is_right = !sums_is_public_file(&sums, &sums.entries[i]) ||
+		           routes_judge(a, sums.entries[i].sha256) == BULK_PUBLIC;
+	sums_free(&sums);
+	fd_close(fd);
+	return is_right ? BULK_PUBLIC : BULK_PRIVATE;
 }
 
 unsigned routes_read_line(const struct asker *a, struct upload_request request,

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -237,16 +238,14 @@ void routes_privacy(const struct routes *routes, struct http_request *r, const c
 	size_t len;
 	const char *body = http_body(r, &len);
 	struct bulk *b = read_request(routes, r, rest, body, len);
+	bool is_about_list = strcmp(http_method(r), "POST") != 0;
 
 	if (!b)
 		return;
-	for (size_t i = 0; i < b->count; i++) {
-		const struct opened file = routes_open(&b->asker, b->files[i].sha256, ROUTES_JUDGE);
-		letters[i] = file.is_private ? BULK_PRIVATE
-		             : file.fd >= 0  ? BULK_PUBLIC
-		                             : BULK_ABSENT;
-		fd_close(file.fd);
-	}
+	if (is_about_list)
+		letters[0] = routes_judge_list(&b->asker, b->files[0].sha256);
+	for (size_t i = 0; !is_about_list && i < b->count; i++)
+		letters[i] = routes_judge(&b->asker, b->files[i].sha256);
 	routes_text(r, 200, letters);
 	close_files(b);
 }

@@ -134,6 +134,12 @@ bool sums_looks_public(const struct sums *s, const char *name)
 	return true;
 }
 
+bool sums_is_public_file(const struct sums *s, const struct sums_entry *e)
+{
+	return s->top == SUMS_PUBLIC && sums_is_file(e) && sums_looks_public(s, e->name) &&
+	       memcmp(e->sha256, sums_empty_hash, sizeof(e->sha256)) != 0;
+}
+
 bool sums_has_below(const struct sums *s, const char *name)
 {
 	size_t at = search(s, name, '/'), len = strlen(name);

@@ -113,6 +113,9 @@ struct sums_entry *sums_find(const struct sums *s, const char *name);
 /* Whether a sorted list has neither this name private, nor a folder between it and the top. */
 bool sums_looks_public(const struct sums *s, const char *name);
 
+/* Whether the entry is a file that may have contents, and that a sorted list calls public. */
+bool sums_is_public_file(const struct sums *s, const struct sums_entry *e);
+
 /* Whether a sorted list has a name that begins with this one and a slash. */
 bool sums_has_below(const struct sums *s, const char *name);
 
