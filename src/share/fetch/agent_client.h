@@ -11,9 +11,9 @@ struct agent_client {
 	const char *part; /* the path of the partial file */
 	const uint8_t *sha256;
 	int fd;
-	/* Set if the file may come from a URL with credentials. It is then known to be public only
-	 * if this count of the machines that offer it is above 0. */
-	const size_t *providers;
+	/* The caller sets it once the file is known to be public. Guests then get it, whatever the
+	 * mode of the partial file. */
+	bool is_public;
 	bool has_said_public;
 	/* The folder of `part`, relative to the shared folder. It is "", or ends with a slash. */
 	char folder[PATH_MAX];

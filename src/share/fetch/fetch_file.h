@@ -25,6 +25,7 @@
 #include "share/peers/neighbours.h"
 #include "list/file_hash.h"
 
+struct agent_client;
 struct session;
 
 struct fetch_progress {
@@ -46,6 +47,7 @@ struct fetch_order {
 	const struct dest_access *access;
 	/* A list or a URL is the file's source. Otherwise it is private if all its copies are. */
 	bool has_mode;
+	bool is_public; /* its list says so, whatever mode the copy gets */
 	/* The size that a list gives for the file; 0: not known. A provider that reports another
 	 * size is refused. */
 	uint64_t listed_size;
@@ -73,6 +75,7 @@ struct fetch {
 	const struct neighbours *near;
 	struct reporter *reporter;
 	struct passing passing;
+	struct agent_client *agent;  /* offers the partial file while it is downloaded; or NULL */
 	struct dest dest;            /* the paths of the last file */
 	bool is_judged, begins_anew; /* see must_close() */
 	bool is_private; /* the last file has only private copies, and no order.has_mode */

@@ -73,8 +73,8 @@ struct agent_mode {
 	uint8_t sha256[32];
 };
 
-/* A message of this one byte says that the file comes to a guest from other machines, or from a URL
- * without credentials. */
+/* A message of this one byte says that the source of the file, or of all files of the release, is
+ * public. */
 #define AGENT_PUBLIC 'P'
 
 #define AGENT_ARRIVAL 'A'

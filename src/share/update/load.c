@@ -11,6 +11,7 @@
 #include "share/fetch/agent_client.h"
 #include "share/fetch/growing.h"
 #include "share/local/local_service.h"
+#include "share/peers/peer_tls.h"
 #include "share/update/old_files.h"
 #include "share/update/update_impl.h"
 #include "sys/clock.h"
@@ -97,16 +98,19 @@ static void join_line(struct loader *l)
 	struct release_line *line = &l->line;
 	struct download *d = &u->fetcher->fetch.download;
 	const struct item *last = NULL;
-	bool has_sizes = true;
+	bool has_sizes = true, is_guest = peer_tls_is_guest(); /* a guest gets no private file */
 
 	*line = (struct release_line){.outlet = agent_client_outlet(&l->agent), .step = 1};
-	l->agent = (struct agent_client){.part = l->token, .sha256 = line->key, .fd = -1};
+	l->agent = (struct agent_client){
+		.part = l->token, .sha256 = line->key, .fd = -1, .is_public = true};
 	for (struct item *it = u->items; it < u->items + u->count; it++) {
 		uint64_t size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
 		if (!sums_is_file(it->entry) || it->ordinal > 0)
 			continue;
 		has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
 		line->total += size;
+		if (item_first_wanted(it) && !update_is_public(u, it))
+			l->agent.is_public = is_guest;
 		if (!item_first_wanted(it))
 			line->had += size;
 		else if (!last || it->batched == SMALL_LARGE || last->batched != SMALL_LARGE)
@@ -280,6 +284,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		}
 		u->fetcher->loading = it->entry->name;
 		const struct fetch_order order = {&hash, path, .access = &access, .has_mode = true,
+			.is_public = update_is_public(u, it),
 			.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size,
 			.old = old_files_find(&l->old, it)};
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);

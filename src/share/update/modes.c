@@ -52,6 +52,12 @@ bool update_has_private_source(const struct update *u, const struct item *it)
 	       update_find_hash(u, it->entry->sha256)->privacy == COPIES_PRIVATE;
 }
 
+bool update_is_public(const struct update *u, const struct item *it)
+{
+	return sums_is_public_file(u->base.sums ? u->base.sums : u->sums, it->entry) &&
+	       !update_has_private_source(u, it);
+}
+
 struct dest_access update_access(struct update *u, const struct item *it)
 {
 	struct dest_access a = {};

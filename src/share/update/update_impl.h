@@ -53,6 +53,9 @@ struct dest_access update_access(struct update *u, const struct item *it);
 /* Whether the item's file is only as public as its source; see update.lacks_modes. */
 bool update_follows_source(const struct update *u, const struct item *it);
 
+/* Whether guests may get the item's contents, even if the umask or the old file closes its copy. */
+bool update_is_public(const struct update *u, const struct item *it);
+
 /* Records a local file from which the item is made. It counts unless a provider has a public one.
  */
 void update_note_source(struct update *u, const struct item *it, bool is_private);

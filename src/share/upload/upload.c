@@ -148,7 +148,7 @@ struct upload *upload_find_or_add(struct uploads *all, const uint8_t sha256[stat
 		return u;
 	u->uploads = all;
 	u->fd = -1;
-	u->guest = LOCAL_USER_NONE;
+	u->public_by = LOCAL_USER_NONE;
 	memcpy(u->sha256, sha256, sizeof(u->sha256));
 	thread_cond_init(&u->changed);
 	link_init(&u->readers);
@@ -228,7 +228,7 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
 		u->fd = fd;
 		u->is_open = true;
 		u->is_trusted = false;
-		u->guest = LOCAL_USER_NONE;
+		u->public_by = LOCAL_USER_NONE;
 		u->status = (struct line_status){.role = LINE_JOINING};
 		u->told_ms = clock_ms();
 	} else {
@@ -246,10 +246,10 @@ void upload_trust(struct upload *u)
 	pthread_mutex_unlock(&u->uploads->lock);
 }
 
-void upload_from_guest(struct upload *u, uid_t guest)
+void upload_call_public(struct upload *u, uid_t user)
 {
 	pthread_mutex_lock(&u->uploads->lock);
-	u->guest = guest;
+	u->public_by = user;
 	pthread_mutex_unlock(&u->uploads->lock);
 }
 
@@ -595,11 +595,11 @@ static bool is_public(const struct reader *r)
 
 	pthread_mutex_lock(&all->lock);
 	bool is_layer = !r->is_checked && r->file->is_trusted;
-	uid_t guest = r->is_checked || r->round == r->file->round ? r->file->guest
-	                                                          : LOCAL_USER_NONE;
+	uid_t user = r->is_checked || r->round == r->file->round ? r->file->public_by
+	                                                         : LOCAL_USER_NONE;
 	pthread_mutex_unlock(&all->lock);
-	return !is_layer && ((fstat(r->fd, &st) == 0 && st.st_uid == guest) ||
-				    folders_hold(all->folders, r->fd, FOLDERS_PUBLIC));
+	bool is_called_public = user == 0 || (fstat(r->fd, &st) == 0 && st.st_uid == user);
+	return !is_layer && (is_called_public || folders_hold(all->folders, r->fd, FOLDERS_PUBLIC));
 }
 
 unsigned upload_read(struct uploads *all, const struct upload_request *request,

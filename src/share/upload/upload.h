@@ -64,10 +64,9 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
  * then wait. */
 void upload_trust(struct upload *u);
 
-/* Records that this user downloads the part with a guest's pass. Other machines send a guest only
- * public files, as does a URL without credentials, so the part and its arrivals are public,
- * whatever their modes. */
-void upload_from_guest(struct upload *u, uid_t guest);
+/* Records that this user's fetch calls the part and its arrivals public, whatever their modes. That
+ * counts only for files that the user owns, unless the user is root. */
+void upload_call_public(struct upload *u, uid_t user);
 
 /* Records the path of a small file that has just arrived. u: the part of its release. */
 void upload_arrived(struct upload *u, const struct arrival *one);

@@ -36,9 +36,9 @@ struct upload {
 	bool had_other_line;        /* it was the head or a member of an earlier line */
 	bool has_lapsed;            /* it has become quiet, and no member has been heard since */
 
-	int fd;       /* the file being downloaded; -1: there is none */
-	bool is_open; /* a download is writing it */
-	uid_t guest;  /* see upload_from_guest(); or LOCAL_USER_NONE */
+	int fd;          /* the file being downloaded; -1: there is none */
+	bool is_open;    /* a download is writing it */
+	uid_t public_by; /* see upload_call_public(); or LOCAL_USER_NONE */
 	bool is_trusted;
 	uint64_t closed_ms;
 	unsigned round; /* incremented to disconnect the current readers */

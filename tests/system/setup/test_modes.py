@@ -108,8 +108,8 @@ def draw_files(rng, is_single, is_line):
 
 
 def draw_receivers(rng, case, is_line):
-    """A guest gets nothing from the closed copy of another kind of user. So a line with both kinds
-    has such copies only at the guests."""
+    """If a user who is no guest makes a closed copy of a URL, that copy is a private source. So
+    a line with guests has no such copies."""
     users = rng.choice([["root"], ["root", "ann"], [GUEST], ["root", "ann", GUEST]])
     if case.command == "publish" and not (
             all(map(case.is_public, case.files)) and case.folders["team/app/sub"] & stat.S_IXOTH):
@@ -120,7 +120,7 @@ def draw_receivers(rng, case, is_line):
         umask = rng.choice(umasks)
         if case.login:  # the copy of a URL is as private as its receiver makes it
             umask, modes = 0o027, [0o640]
-        elif is_line and GUEST in users and user != GUEST:
+        elif case.command == "url" and is_line and GUEST in users and user != GUEST:
             umask, modes = 0o022, [0o644, 0o664]
         one = Receiver(user, umask)
         if case.command != "publish" and rng.random() < 0.3:
@@ -436,6 +436,16 @@ class Examples(ModesTest):
         case = example("strict", "url", [], [2_200_000])
         case.receivers = [Receiver(GUEST, 0o027) for _ in self.others]
         self.play(case)
+
+    def test_guests_get_public_files_through_users_with_a_strict_umask(self):
+        self.begin()
+        for n, command in enumerate(("hash", "index", "sums", "publish")):
+            case = example(f"mixed{n}", command, [],
+                           [2_200_000] if command == "hash" else [1_100_000, *24 * [50_000]])
+            case.receivers = [Receiver("root", 0o027), Receiver(GUEST), Receiver("ann", 0o027),
+                              Receiver(GUEST)]
+            with self.subTest(command=command):
+                self.play(case)
 
     def test_a_guest_in_a_line_does_not_wait_for_a_head_that_refuses(self):
         self.begin()
