@@ -70,10 +70,35 @@ mode_t dest_access_mode(const struct dest_access *a, mode_t own)
 	return mode & ~a->denied;
 }
 
+/* Makes the ACL that adds the reader's rights to this mode, and returns its length. */
+static size_t add_reader(struct file_acl *acl, mode_t mode, uid_t reader, unsigned rights)
+{
+	size_t count = 0;
+
+	file_acl_add(acl, &count, ACL_USER_OBJ, mode >> 6, FILE_ACL_NO_ID);
+	file_acl_add(acl, &count, ACL_USER, rights, reader);
+	file_acl_add(acl, &count, ACL_GROUP_OBJ, mode >> 3, FILE_ACL_NO_ID);
+	file_acl_add(acl, &count, ACL_MASK, mode >> 3 | rights, FILE_ACL_NO_ID);
+	file_acl_add(acl, &count, ACL_OTHER, mode, FILE_ACL_NO_ID);
+	return file_acl_len(count);
+}
+
+bool dest_admit_reader(int folder, const struct sharer_user *reader)
+{
+	struct file_acl acl;
+	struct stat st;
+
+	if (fstat(folder, &st) != 0 || fgetxattr(folder, FILE_ACL_ACCESS, NULL, 0) >= 0)
+		return false;
+	const size_t len = add_reader(&acl, st.st_mode, reader->uid, ACL_READ | ACL_EXECUTE);
+	st.st_mode &= ~(mode_t)S_IRWXO;
+	return !sharer_may_read(reader, fd_link(folder).path, &st) &&
+	       fsetxattr(folder, FILE_ACL_ACCESS, &acl, len, 0) == 0;
+}
+
 void dest_access_close(struct dest_access *a, const char *path, mode_t own)
 {
 	const mode_t mode = dest_access_mode(a, own), owner = mode & S_IRWXU;
-	size_t count = 0;
 
 	if (!privacy_is_open(mode))
 		return;
@@ -86,12 +111,7 @@ void dest_access_close(struct dest_access *a, const char *path, mode_t own)
 		.gid = a->is_like ? a->gid : getegid()};
 	if (reader == 0 || reader == a->uid)
 		return;
-	file_acl_add(&a->acl, &count, ACL_USER_OBJ, owner >> 6, FILE_ACL_NO_ID);
-	file_acl_add(&a->acl, &count, ACL_USER, ACL_READ, reader);
-	file_acl_add(&a->acl, &count, ACL_GROUP_OBJ, 0, FILE_ACL_NO_ID);
-	file_acl_add(&a->acl, &count, ACL_MASK, ACL_READ, FILE_ACL_NO_ID);
-	file_acl_add(&a->acl, &count, ACL_OTHER, 0, FILE_ACL_NO_ID);
-	a->acl_len = (ssize_t)file_acl_len(count);
+	a->acl_len = (ssize_t)add_reader(&a->acl, owner, reader, ACL_READ);
 	a->mode |= S_IRGRP;
 }
 

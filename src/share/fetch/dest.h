@@ -49,6 +49,12 @@ bool dest_access_like(struct dest_access *a, int folder, const char *name);
  * the owner may read the file then, and through an ACL the dht share that shares it. */
 void dest_access_close(struct dest_access *a, const char *path, mode_t own);
 
+struct sharer_user;
+
+/* Gives a folder an ACL entry for dht share, if only the rights of others could let it in. A folder
+ * that has an ACL is left alone. Returns whether it has added the entry. */
+bool dest_admit_reader(int folder, const struct sharer_user *reader);
+
 /* Returns the mode that *a prescribes for a file whose current mode is `own`. If the file is to
  * become executable, every user that may read it gets permission to execute it. */
 mode_t dest_access_mode(const struct dest_access *a, mode_t own);

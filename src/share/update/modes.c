@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Which owner and mode an entry gets, and whether its file system keeps modes at all. */
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/console.h"
+#include "session/sharer.h"
+#include "share/peers/peer_tls.h"
 #include "share/update/update_impl.h"
+#include "sys/fd.h"
 
 const mode_t update_denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
 
@@ -74,6 +78,38 @@ struct dest_access update_access(struct update *u, const struct item *it)
 	dest_access_close(&a, u->target->path, 0666 & ~(u->sums->is_index ? u->umask : 0));
 	a.denied |= S_IRWXO; /* a default ACL overrides the umask */
 	return a;
+}
+
+static void admit_to_stages(struct update *u, const struct sharer_user *reader)
+{
+	char path[DEST_PATH_MAX];
+	const char *name;
+
+	for (size_t i = 0; i < u->stages.count; i++) {
+		const char *stage = u->stages.entries[i].name;
+		if (strcmp(dest_last_name(stage), HIDDEN_STAGE_GROUP) != 0)
+			continue;
+		snprintf(path, sizeof(path), "%s/", stage);
+		(void)dest_admit_reader(dest_folder_parent(u->target, path, true, &name), reader);
+	}
+}
+
+void update_keep_reader(struct update *u)
+{
+	struct stat st;
+
+	if (u->sums->top != SUMS_GROUP || peer_tls_state() == PASS_PLAIN)
+		return;
+	int service = sharer_find_service(u->target->path);
+	if (service < 0)
+		return;
+	const struct sharer_user reader = sharer_user_of(service);
+	close(service);
+	int top = beneath_open_folder(u->target->top, ".");
+	if (fstat(top, &st) == 0 && sharer_may_read(&reader, fd_link(top).path, &st) &&
+		dest_admit_reader(top, &reader))
+		admit_to_stages(u, &reader);
+	fd_close(top);
 }
 
 static bool takes_mode(int fd, mode_t mode)

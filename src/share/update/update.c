@@ -178,6 +178,8 @@ static bool is_ready(struct update *u)
 
 bool update_gather(struct update *u)
 {
+	if (!u->is_dry)
+		update_keep_reader(u);
 	if (!u->is_staging && !u->is_dry)
 		update_make_way(u);
 	update_reuse_all(u);

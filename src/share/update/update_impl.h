@@ -66,6 +66,10 @@ bool update_lacks_privacy(const struct update *u, struct item *first);
 /* Asks the providers about such groups in this range of items. */
 void update_ask_privacy(struct update *u, size_t from, size_t to);
 
+/* Call it before a list closes the target folder. With a share key, dht share then keeps its
+ * access, so that it can pass the files on. */
+void update_keep_reader(struct update *u);
+
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
 bool update_has_mode(struct update *u, const struct item *it, const struct stat *st);
 

@@ -61,6 +61,7 @@ class Receiver:
     umask: int = 0o022
     existing: dict = dataclasses.field(default_factory=dict)  # {a target's name: its mode}
     twin: str = ""  # the name of a file of which it shares a private copy
+    has_group: bool = True  # its folders hand the group of dht share down
 
 
 @dataclasses.dataclass
@@ -130,6 +131,14 @@ def draw_receivers(rng, case, is_line):
         yield one
 
 
+def drop_groups(rng, case):
+    """dht share needs its group only for what has a closed mode of its own."""
+    if all(file.mode & stat.S_IROTH for file in case.files) and case.folders["team/app/sub"] & 0o1:
+        for one in case.receivers:
+            modes = [0o666 & ~one.umask, *one.existing.values()]
+            one.has_group = not all(mode & stat.S_IROTH for mode in modes) or rng.random() < 0.5
+
+
 def draw(seed):
     rng = random.Random(f"{seeded.SEED} {seed}")
     command, is_line = COMMANDS[seed % len(COMMANDS)], rng.random() < 0.7
@@ -140,6 +149,7 @@ def draw(seed):
                 login=rng.choice(LOGINS) if command == "url" and rng.random() < 0.4 else "")
     case.files = draw_files(rng, case.is_single, is_line)
     case.receivers = list(draw_receivers(rng, case, is_line))
+    drop_groups(rng, case)
     return case
 
 
@@ -293,6 +303,8 @@ class ModesTest(joining.Fleet):
                 self.make(machine, base / name, 0o755, UIDS[one.user])
         for name, mode in one.existing.items():
             self.make(machine, base / "app" / name, mode, UIDS[one.user], b"old")
+        for path in [] if one.has_group else [machine.path(base), *machine.path(base).rglob("*")]:
+            os.chown(path, -1, UIDS[one.user])
         for file in case.files:
             if file.name == one.twin:
                 self.make(machine, base / "twin", 0o640, UIDS[one.user], file.data)
@@ -445,6 +457,14 @@ class Examples(ModesTest):
             case.receivers = [Receiver("root", 0o027), Receiver(GUEST), Receiver("ann", 0o027),
                               Receiver(GUEST)]
             with self.subTest(command=command):
+                self.play(case)
+
+    def test_a_list_that_closes_its_folder_is_passed_on_without_a_common_group(self):
+        self.begin()
+        for n, existing in enumerate(({}, {"f0": 0o644})):
+            case = example(f"closed{n}", "index", ["team"])
+            case.receivers = [Receiver(existing=existing, has_group=False) for _ in self.others]
+            with self.subTest(existing=existing):
                 self.play(case)
 
     def test_a_guest_in_a_line_does_not_wait_for_a_head_that_refuses(self):
