@@ -37,7 +37,8 @@ OTHER_TESTS = {
        for section in ("Switching to a share key", "Changing the share key")},
     **{("doc/kubernetes.md", section): "tests/kubernetes/test_cluster.py"
        for section in ("Installing", "Does it work?", "Upgrading and removing")},
-    ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
+    ("dht-share.1", "DESCRIPTION"): "tests/boot/test_pages.py",
+    **{(page, "EXAMPLES"): "tests/boot/test_pages.py" for page in ("dht.1", "dhtctl.8", "dhtd.8")},
     **{("doc/recipes.md", section): "tests/boot/test_recipes.py"
        for section in ("containerd", "Nix", "aria2", "curl and wget", "nginx")},
     **{("doc/rollouts.md", section): "tests/system/files/test_rollout_recipes.py"

@@ -30,7 +30,7 @@ ELSEWHERE = {
     "tar -xf": "test_package.py, which also types the first release, without a dht.conf",
     "dnf install": "nothing, as Debian has no use for dnf: test_package.py runs rpm",
     "./check": "CI, and ./check boot runs this test",
-    "./demo": "./check demo",
+    "./demo": "./check demo, which compares its output",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
     "apt-get install -y gcc": "./demo installs these packages; tests/lint/guides.py compares them",
     "./bootstrap": "each stage of ./check that builds",
@@ -140,6 +140,11 @@ class Steps(unittest.TestCase):
         """The server takes the file's address and password. The package's files stay as they are,
         so that no upgrade asks about them."""
         self.first.system.put(CONF, "/root/10-local.conf")
+        self.first.system.put(CONF.replace("\n#cluster", "\ncluster").replace("/etc/dht/", ""),
+                              "/root/with-seeds.conf", mode=0o600)
+        self.first.type("sh", "-c", "umask 077; dhtctl keygen > /root/cluster.key")
+        self.assertIn("192.0.2.13", self.first.type(
+            "dhtd", "--print-config", "-c", "/root/with-seeds.conf").stdout, "the commented line")
         self.type_and_compare(self.take("install -m"), self.first)
         self.assertNotIn("/etc/", self.first.type("sh", "-c", "dpkg --verify dht || :").stdout)
         self.type_and_compare(self.take("systemctl restart"), self.first)
@@ -264,5 +269,10 @@ class Steps(unittest.TestCase):
     def test_13_all_was_typed(self):
         self.assertEqual(self.left, [])
         texts = [command.text for name in manual.FIRST_STEPS for command in commands_of(name)]
+        # A start must not hide a new example, or a new option of one.
+        self.assertEqual(
+            {command.text.split("#")[0].strip() for command in commands_of("README.md")
+             if command.text.startswith(("./demo", "./package", "./check"))},
+            {"./demo", "./package", "./check"})
         for start in ELSEWHERE:
             self.assertTrue(any(text.startswith(start) for text in texts), start)

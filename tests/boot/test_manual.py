@@ -9,7 +9,6 @@ there; only what manual.VARIES matches may differ.
 DHT_DEBS is the folder of the .deb files.
 """
 import contextlib
-import hashlib
 import re
 import time
 import unittest
@@ -55,22 +54,15 @@ PLACES = {
     "dhtctl keys add": "at_servers_with_new_key",
     "dhtctl keys": "at_servers",
     "dhtctl -s /run/dht-other": "beside_other",
-    "dhtctl monitor": "where_much_is_logged",
 }
 
 # What is in a command → what is typed after it, each once something is on the screen.
 KEYS = {
-    "--keep": ((r"server .*\n", "\x03"),),
-    "dhtctl stats --watch": ((r"\n.*\n", "\x03"),),
-    "dhtctl monitor": ((r"\n", "\x03"),),
-    "dhtctl hash-password": (("Password: ", "a secret\n"), ("Again: ", "a secret\n")),
     "systemctl edit": (("", "[Service]\nReadWritePaths=-/srv/dht\n\x04"),),
 }
 
-IMAGE = "an image\n"
-SUM = hashlib.sha256(IMAGE.encode()).hexdigest()
-# What an example asks for, and silence of Debian 13's systemctl after an edit.
-VARIABLES = {"sum": SUM, "SYSTEMD_LOG_LEVEL": "notice"}
+# Silences Debian 13's systemctl after an edit.
+VARIABLES = {"SYSTEMD_LOG_LEVEL": "notice"}
 # As in Debian's examples: only answers come in.
 FIREWALL = """
 add chain inet filter input { policy drop; }
@@ -94,11 +86,7 @@ class Manual(unittest.TestCase):
             cls.hosts[address] = days.Host(cls.bed, address)
         cls.hosts[CLIENT].space.add(f"{NEW}/24")
         days.at_once(cls.prepare, list(cls.hosts.values()))
-        client = cls.hosts[NEW] = cls.hosts[CLIENT]
-        client.system.put("Debian\n", f"{terminal.HOME}/debian-12.iso")
-        client.system.put(IMAGE, f"/srv/mirror/sha256/{SUM}")
-        client.type("systemd-run", "--working-directory=/srv/mirror", "python3", "-m",
-                    "http.server", "8000")
+        cls.hosts[NEW] = cls.hosts[CLIENT]
 
     @staticmethod
     def prepare(host):
@@ -161,11 +149,6 @@ class Manual(unittest.TestCase):
         client.type("systemctl", "start", "dht@other")
         return [CLIENT]
 
-    def where_much_is_logged(self):
-        self.hosts[CLIENT].type("systemd-run", "--property=RuntimeMaxSec=60", "sh", "-c",
-                                "while sleep 0.2; do dhtctl log-level info; done")
-        return [CLIENT]
-
     # ---- What is typed ----
 
     def new_id(self):
@@ -222,7 +205,7 @@ class Manual(unittest.TestCase):
                                          manual.masked("\n".join(command.shown)), text)
 
     def use(self, block):
-        """Uses an example of a file, or of a program."""
+        """Uses an example of a file."""
         client, folder = self.hosts[CLIENT], f"{terminal.HOME}/.config"
         if block.document == "dht-client.ini.5":
             client.system.put(block.text, f"{folder}/dht/client.ini")
@@ -236,8 +219,6 @@ class Manual(unittest.TestCase):
         elif block.text.startswith("share: {"):
             client.system.put(block.text, "/etc/dht/share-example")
             client.type("dht", "share", "--print-config", "--config", "/etc/dht/share-example")
-        elif block.text.startswith("import "):
-            self.assertIn(CLIENT, client.type("python3", "-", stdin=block.text).stdout)
 
     def test_commands(self):
         # dht-client.ini(5) is the first, because it makes the client key that later examples need.

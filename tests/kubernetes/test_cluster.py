@@ -313,7 +313,8 @@ class KubernetesTest(cluster.ClusterTest):
         for url, name in ((f"{bed.address('node2')}:8481", "dht_share_"),
                           (f"{self.pods('server')[0]['status']['podIP']}:9470", "dhtd_")):
             self.assertIn(name, self.bed.run("node1", "curl", "-sf", f"{url}/metrics").stdout)
-        self.assertIn(install, commands_in("README.md"))
+        self.assertEqual(commands_in("README.md", "Container images"),
+                         [install, "helm test dht -n dht"])
 
     @staticmethod
     def restarts(pod):
