@@ -390,6 +390,19 @@ static void print_row(const struct announce *a, size_t i, const char *provider)
 	fwrite(line, 1, (size_t)(end - line), a->renderer.console->out);
 }
 
+static void print_json_row(struct announce *a, size_t i, bool not_there)
+{
+	struct renderer *r = &a->renderer;
+	const char *file = input_name(&a->input, i);
+	char hash[HASH_TEXT_MAX];
+
+	dht_hash_format(&a->input.hashes[i], hash);
+	render_json(r, "{s:s, s:s", "hash", hash, "status", status_word(a, i));
+	if (file)
+		render_json(r, "s:o", "file", render_text(r->console, file));
+	render_json(r, not_there ? "s:o}" : "}", "wasThere", json_false());
+}
+
 static void write_row(struct announce *a, size_t i, bool not_there, const char *provider)
 {
 	struct renderer *r = &a->renderer;
@@ -399,8 +412,7 @@ static void write_row(struct announce *a, size_t i, bool not_there, const char *
 
 	if (not_there)
 		json_object_set_new(row, "wasThere", json_false());
-	if (!r->document)
-		json_object_set_new(row, "provider", json_string(provider));
+	json_object_set_new(row, "provider", json_string(provider));
 	render_row(r, row);
 }
 
@@ -430,6 +442,8 @@ static void show_row(struct announce *a, const struct session *s, size_t i, cons
 	a->withdrawn += a->input.minus[i];
 	if (render_is_plain(&a->renderer))
 		print_row(a, i, provider);
+	else if (console_json(&s->console))
+		print_json_row(a, i, not_there);
 	else if (!a->brief || a->statuses[i] != DHT_STORED || not_there)
 		write_row(a, i, not_there, provider);
 }

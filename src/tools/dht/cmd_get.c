@@ -27,7 +27,7 @@ struct getting {
 	struct renderer renderer;
 	size_t found, nobody, failed;
 	struct dht_hash first;
-	bool one_line; /* --one-line: the renderer is not used */
+	bool one_line;
 };
 
 static size_t asked(const struct getting *g)
@@ -40,27 +40,18 @@ static void start_output(struct getting *g)
 	const struct input *in = &g->input;
 	bool with_hash = in->count != 1 || in->listed;
 
-	if (g->one_line)
-		return;
 	found_columns(g->columns, with_hash, with_hash && in->named > 0);
-	render_start(&g->renderer, &g->session->console, g->columns, "results");
+	render_start(
+		&g->renderer, &g->session->console, g->columns, g->one_line ? NULL : "results");
 }
 
-/* Prints "HASH found PROVIDER...", "HASH nobody" or "HASH noAnswer", or a JSON object. */
+/* Prints "HASH found PROVIDER...", "HASH nobody" or "HASH noAnswer". */
 static void show_line(struct getting *g, size_t i, const struct dht_answer *a)
 {
 	struct console *c = &g->session->console;
 	const struct dht_hash *hash = &g->input.hashes[i];
 	char text[HASH_TEXT_MAX];
 
-	if (console_json(c)) {
-		json_t *error = a->error ? connect_error_json(g->session, a->error) : NULL;
-		render_event(c, NULL,
-			found_json(c, hash, input_name(&g->input, i), a->providers,
-				a->provider_count, error));
-		json_decref(error);
-		return;
-	}
 	dht_hash_format(hash, text);
 	fprintf(c->out, "%s %s", text,
 		a->error                ? "noAnswer"
@@ -76,16 +67,17 @@ static void show_line(struct getting *g, size_t i, const struct dht_answer *a)
 static void show_answer(struct getting *g, size_t i, const struct dht_answer *a)
 {
 	const struct input *in = &g->input;
+	bool is_json = console_json(&g->session->console);
 
 	g->failed += a->error != 0;
 	g->found += a->error == 0 && a->provider_count > 0;
 	g->nobody += a->error == 0 && a->provider_count == 0;
-	if (g->one_line) {
+	if (g->one_line && !is_json) {
 		show_line(g, i, a);
 		return;
 	}
 	show_found(&g->renderer, &in->hashes[i], input_name(in, i), a->providers, a->provider_count,
-		a->error && g->renderer.document ? connect_error_json(g->session, a->error) : NULL);
+		a->error && is_json ? connect_error_json(g->session, a->error) : NULL);
 }
 
 /* Looks up the batch, and prints its rows. Returns false if the command cannot continue. */
@@ -140,8 +132,7 @@ static int get_all(struct getting *g)
 
 	while (status == EXIT_DONE && input_wait(in, f) && get_batch(g)) {
 		if (in->lines || f->status != 0)
-			status = g->one_line ? console_written(c, EXIT_DONE)
-			                     : render_flush(&g->renderer);
+			status = render_flush(&g->renderer);
 		if (connect_is_lossy(g->session))
 			input_widen(in);
 		input_next(in, f);
@@ -152,11 +143,7 @@ static int get_all(struct getting *g)
 		start_output(g);
 	if (status == EXIT_DONE && g->found != asked(g))
 		status = g->nobody == asked(g) ? EXIT_NOT_FOUND : EXIT_PARTIAL;
-	status = input_status(in, status);
-	if (g->one_line)
-		status = console_written(c, f->status ? f->status : status);
-	else
-		status = render_end(&g->renderer, status);
+	status = render_end(&g->renderer, input_status(in, status));
 	note(g);
 	session_trip(g->session);
 	return status;

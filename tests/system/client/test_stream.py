@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht put, get and drop --stdin handle each line as it comes, in memory that does not grow."""
 import fcntl
+import hashlib
 import json
 import os
 import pathlib
@@ -59,6 +60,46 @@ class Stream(lab.FolderTest):
             self.assertEqual(self.ask(drop, key), [key, "withdrawn", PROVIDER])
         for process in (put, get, drop):
             self.assertEqual(self.end(process), (0, "", ""))
+
+    def test_each_row_of_json_is_whole_while_the_pipe_is_open(self):
+        for words in ("put", *WHERE), ("get",), ("drop", *WHERE):
+            process, text = self.start("-o", "json", *words), b""
+            for key in hashes(3):
+                self.say(process, key)
+                while key.encode() not in text or not text.endswith(b"\n    }"):
+                    text += os.read(process.stdout.fileno(), 4096) or self.fail("it has ended")
+                self.assertEqual(json.loads(text + b"]}")["results"][-1]["hash"], key)
+
+    def test_the_bytes_of_json_rows(self):
+        server = self.other_server()
+        names = ['a "b" \\ \t\n\x01\x7f ä \U0001f600', "x" * 200]
+        for name in names:
+            (self.folder / name).write_text(name)
+        paths = [str(self.folder / name) for name in names]
+        keys = ["aa", "bb" * 64, *(hashlib.sha256(name.encode()).hexdigest() for name in names)]
+        files = [{}, {}, *({"file": path} for path in paths)]
+
+        def printed(*words):
+            text = lab.dht("-S", server.address, "-o", "json", *words, *keys[:2],
+                           *(f"--file={path}" for path in paths)).stdout
+            return re.sub(r'(?<="ttlSeconds":)( ?)\d+', r"\g<1>7", text)
+
+        def expect(text, rows, **more):
+            self.assertEqual(
+                text, json.dumps({"results": rows, **more}, indent=2, ensure_ascii=False) + "\n")
+
+        def changed(status):
+            return [{"hash": key, "status": status, **file} for key, file in zip(keys, files)]
+
+        where, place = ("--ip", "2001:db8::1", "--port", "80"), {"ip": "2001:db8::1", "port": 80}
+        for providers in [], [{**place, "ttlSeconds": 7}]:
+            rows = [{"hash": key, **file, "providers": providers}
+                    for key, file in zip(keys, files)]
+            expect(printed("get"), rows)
+            self.assertEqual(printed("get", "--one-line"), "".join(
+                json.dumps(row, separators=(",", ":"), ensure_ascii=False) + "\n" for row in rows))
+            expect(printed("put", *where), changed("stored"), providers=[place], ttlSeconds=7)
+        expect(printed("drop", *where), changed("withdrawn"), providers=[place])
 
     def test_a_cache_adds_and_withdraws(self):
         stays, goes, older, brief = hashes(4)

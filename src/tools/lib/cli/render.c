@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "cli/render.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/units.h"
 #include "sys/text_json.h"
 #include "cli/terminal.h"
 #include "cli/text.h"
@@ -30,57 +32,6 @@ static int dump(struct console *c, json_t *document, size_t shape, int status)
 	return console_written(c, status);
 }
 
-/* Jansson's output callback: indents a row to its depth in the document. Jansson passes each
- * newline in a call of its own. */
-static int write_nested(const char *piece, size_t len, void *out)
-{
-	if (len == 1 && *piece == '\n')
-		fputs("\n    ", out);
-	else
-		fwrite(piece, 1, len, out);
-	return 0;
-}
-
-/* Prints the start of the document and its rows, just as dump() would. */
-static void flush_rows(struct renderer *r)
-{
-	size_t flags = JSON_INDENT(2) | escapes_for(r->console), i;
-	FILE *out = r->console->out;
-	json_t *row;
-
-	json_array_foreach(r->rows, i, row)
-	{
-		if (r->flushed++ == 0)
-			fprintf(out, "{\n  \"%s\": [\n    ", r->list);
-		else
-			fputs(",\n    ", out);
-		if (json_dump_callback(row, write_nested, out, flags) != 0)
-			fault_no_memory(&r->console->fault);
-	}
-	json_array_clear(r->rows);
-}
-
-/* Prints the rest of a document whose first rows were flushed. */
-static void end_document(struct renderer *r)
-{
-	struct console *c = r->console;
-
-	flush_rows(r);
-	fputs("\n  ]", c->out);
-	json_object_del(r->document, r->list);
-	if (c->fault.status != 0)
-		c->fault.shown = json_object_set_new(r->document, "error", fault_json(&c->fault)) ==
-		                 0;
-	if (json_object_size(r->document) > 0) {
-		fputc(',', c->out);
-		json_dumpf(r->document, c->out, JSON_INDENT(2) | JSON_EMBED | escapes_for(c));
-	} else {
-		fputc('\n', c->out);
-	}
-	fputs("}\n", c->out);
-	json_decref(r->document);
-}
-
 json_t *render_text(const struct console *c, const char *text)
 {
 	return console_json(c) ? text_json(text) : json_string_nocheck(text);
@@ -92,6 +43,105 @@ int render_document(struct console *c, json_t *document, int status)
 		return dump(c, document, JSON_INDENT(2), status);
 	json_decref(document);
 	return status;
+}
+
+/* ---- JSON piece by piece ---- */
+
+static inline void put(struct renderer *r, const char *bytes, size_t len)
+{
+	if (len > sizeof(r->text) - r->len) {
+		fwrite(r->text, 1, r->len, r->console->out);
+		fwrite(bytes, 1, len, r->console->out);
+		r->len = 0;
+	} else {
+		memcpy(r->text + r->len, bytes, len);
+		r->len += len;
+	}
+}
+
+static void break_line(struct renderer *r)
+{
+	put(r, "\n", r->list ? 1 : 0);
+	for (size_t i = 0; r->list && i < r->depth; i++)
+		put(r, "  ", 2);
+}
+
+/* Jansson's output callback. Jansson passes each newline in a call of its own. */
+static int put_indented(const char *piece, size_t len, void *renderer)
+{
+	if (len == 1 && *piece == '\n')
+		break_line(renderer);
+	else
+		put(renderer, piece, len);
+	return 0;
+}
+
+/* Prints what one character of render_json()'s format stands for. */
+static void put_part(struct renderer *r, const char *part, va_list *args)
+{
+	char digits[20];
+
+	if (*part == 's') {
+		const char *word = va_arg(*args, const char *);
+		put(r, "\"", 1);
+		put(r, word, strlen(word));
+		put(r, "\"", 1);
+	} else if (*part == 'u') {
+		put(r, digits, (size_t)(decimal_put(digits, va_arg(*args, unsigned)) - digits));
+	} else if (*part == 'o') {
+		json_t *value = va_arg(*args, json_t *);
+		if (json_dump_callback(value, put_indented, r, r->flags | JSON_ENCODE_ANY) != 0)
+			fault_no_memory(&r->console->fault);
+		json_decref(value);
+	} else {
+		put(r, part, 1);
+		put(r, " ", *part == ':' && r->list ? 1 : 0);
+	}
+}
+
+void render_json(struct renderer *r, const char *format, ...)
+{
+	va_list args;
+
+	if (r->list && r->last == '\0') {
+		r->last = '}';
+		render_json(r, "{s:[", r->list);
+	}
+	va_start(args, format);
+	for (const char *at = format; *at; r->last = *at++) {
+		while (*at == ',' || *at == ' ')
+			at++;
+		bool closes = *at == '}' || *at == ']', is_first = r->last == '{' || r->last == '[';
+		bool is_member = r->depth > 0 && !closes && *at != ':' && r->last != ':';
+
+		r->depth -= closes;
+		if (is_member && !is_first)
+			put(r, ",", 1);
+		if (is_member || (closes && !is_first))
+			break_line(r);
+		put_part(r, at, &args);
+		r->depth += *at == '{' || *at == '[';
+		if (r->depth == 0)
+			put(r, "\n", 1);
+	}
+	va_end(args);
+}
+
+/* Prints the rest of a document whose rows were printed. */
+static void end_document(struct renderer *r)
+{
+	struct console *c = r->console;
+	const char *key;
+	json_t *value;
+
+	render_json(r, "]");
+	json_object_del(r->document, r->list);
+	if (c->fault.status != 0)
+		c->fault.shown = json_object_set_new(r->document, "error", fault_json(&c->fault)) ==
+		                 0;
+	json_object_foreach(r->document, key, value) render_json(r, "s:o", key, json_incref(value));
+	render_json(r, "}");
+	json_decref(r->document);
 }
 
 /* ---- Cells ---- */
@@ -184,8 +234,9 @@ void render_start(
 	*r = (struct renderer){
 		.console = c, .columns = columns, .output = OUTPUT_PLAIN, .list = list};
 	if (console_json(c)) {
-		r->rows = json_array();
-		r->document = json_pack("{s:O}", list, r->rows);
+		r->flags = (list ? JSON_INDENT(2) : JSON_COMPACT) | escapes_for(c);
+		r->rows = list ? json_array() : NULL;
+		r->document = list ? json_pack("{s:O}", list, r->rows) : NULL;
 		return;
 	}
 	r->cells = json_array();
@@ -223,8 +274,8 @@ int render_flush(struct renderer *r)
 {
 	if (r->rows && !r->document)
 		return fault_no_memory(&r->console->fault);
-	if (r->rows)
-		flush_rows(r);
+	fwrite(r->text, 1, r->len, r->console->out);
+	r->len = 0;
 	if (r->output == OUTPUT_TABLE)
 		layout_print(&r->table, r->cells, false, r->console->out);
 	json_array_clear(r->cells);
@@ -233,12 +284,13 @@ int render_flush(struct renderer *r)
 
 int render_end(struct renderer *r, int status)
 {
-	if (console_json(r->console) && r->flushed == 0) {
+	if (console_json(r->console) && r->list && r->depth == 0) {
 		json_decref(r->rows);
 		return render_document(r->console, r->document, status);
 	}
-	if (r->rows)
+	if (r->depth > 0)
 		end_document(r);
+	fwrite(r->text, 1, r->len, r->console->out);
 	if (r->output == OUTPUT_TABLE)
 		layout_print(&r->table, r->cells, true, r->console->out);
 	json_decref(r->rows);

@@ -79,18 +79,28 @@ struct renderer {
 	json_t *document; /* JSON output: {list: rows}, and any added fields; else NULL */
 	const char *list;
 	json_t *rows;
-	size_t flushed; /* rows of the document that were printed */
 	struct layout table;
 	json_t *cells; /* the cells' texts: of all rows for a table, of one row for plain output */
+
+	/* Of render_json(): Jansson's flags, the open brackets, and the text that waits. */
+	size_t flags, depth, len;
+	char text[BUFSIZ];
+	char last; /* character of a format */
 };
 
+/* If list is NULL, JSON output has a line for each row, and no document around them. */
 void render_start(
 	struct renderer *r, struct console *c, const struct column *columns, const char *list);
 void render_row(struct renderer *r, json_t *row);
 
-/* Prints the rows so far, and frees them. Returns EXIT_DONE, or EXIT_FAILED when the output has
- * failed. JSON output still forms a single document; an error after the flush goes into its field
- * "error". */
+/* Prints a row of JSON or a part of one, in place of render_row(), whose documents cost several
+ * times as much as a lookup. The format is like that of json_pack(): s is a string that needs no
+ * escaping, u an unsigned, and o a json_t. Commas are added where they are needed. The output still
+ * forms a single document; a later error goes into its field "error". */
+void render_json(struct renderer *r, const char *format, ...);
+
+/* Prints the rows so far, except those that render_row() has added to a document. Returns
+ * EXIT_DONE, or EXIT_FAILED when the output has failed. */
 int render_flush(struct renderer *r);
 
 int render_end(struct renderer *r, int status);

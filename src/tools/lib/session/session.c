@@ -240,16 +240,25 @@ static json_t *row_for(const struct console *c, const struct dht_hash *hash, con
 		"{s:o, s:o*}", "hash", hash_json(hash), "file", file ? render_text(c, file) : NULL);
 }
 
-json_t *found_json(const struct console *c, const struct dht_hash *hash, const char *file,
+static void print_found_json(struct renderer *r, const struct dht_hash *hash, const char *file,
 	const struct dht_provider *providers, size_t count, json_t *error)
 {
-	json_t *row = row_for(c, hash, file), *list = json_array();
+	char text[HASH_TEXT_MAX];
 
-	for (size_t i = 0; i < count; i++)
-		json_array_append_new(list, provider_json(&providers[i]));
-	json_object_set_new(row, "providers", list);
-	json_object_set(row, "error", error);
-	return row;
+	dht_hash_format(hash, text);
+	render_json(r, "{s:s", "hash", text);
+	if (file)
+		render_json(r, "s:o", "file", render_text(r->console, file));
+	render_json(r, "s:[", "providers");
+	for (size_t i = 0; i < count; i++) {
+		struct dht_provider bare = providers[i];
+
+		bare.port = 0;
+		dht_provider_format(&bare, text);
+		render_json(r, "{s:s, s:u, s:u}", "ip", text, "port", providers[i].port,
+			"ttlSeconds", bare.ttl_s);
+	}
+	render_json(r, error ? "], s:o}" : "]}", "error", json_incref(error));
 }
 
 void show_found(struct renderer *r, const struct dht_hash *hash, const char *file,
@@ -257,8 +266,8 @@ void show_found(struct renderer *r, const struct dht_hash *hash, const char *fil
 {
 	if (render_is_plain(r)) {
 		print_found(r, hash, providers, count);
-	} else if (r->document) {
-		render_row(r, found_json(r->console, hash, file, providers, count, error));
+	} else if (console_json(r->console)) {
+		print_found_json(r, hash, file, providers, count, error);
 	} else {
 		/* People want to know which of their files nobody has. */
 		if (file && count == 0)

@@ -76,10 +76,6 @@ extern const struct column hash_column, file_column;
 #define FOUND_COLUMNS 5
 void found_columns(struct column out[static FOUND_COLUMNS], bool with_hash, bool with_file);
 
-/* Returns the new JSON object that show_found() prints for a hash. Borrows error. */
-json_t *found_json(const struct console *c, const struct dht_hash *hash, const char *file,
-	const struct dht_provider *providers, size_t count, json_t *error);
-
 /* Prints the providers of a hash: JSON gets one object for the hash, other formats one row for each
  * provider. error appears only in JSON, is released here, and may be NULL. file is the hash's file,
  * or NULL. */

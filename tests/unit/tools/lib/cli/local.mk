@@ -13,6 +13,7 @@ tests_unit_tools_lib_cli_all_SOURCES = $(unit_main) \
 	tests/unit/tools/lib/cli/test_opts.c \
 	tests/unit/tools/lib/cli/test_outfile.c \
 	tests/unit/tools/lib/cli/test_render.c \
+	tests/unit/tools/lib/cli/test_render_json.c \
 	tests/unit/tools/lib/cli/test_secret.c \
 	tests/unit/tools/lib/cli/test_subcommand.c \
 	tests/unit/tools/lib/cli/test_terminal.c \
