@@ -2,6 +2,8 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdcountof.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -76,9 +78,9 @@ void dump_ndjson_begin(struct dump_writer *w, const struct dump_head *head)
 
 /* Writes the TTL in seconds since the export's time, 0 for an expired record. Returns the text's
  * end. */
-static char *put_ttl(char *text, const struct dump_writer *w, uint64_t end_ms)
+static char *put_ttl(char *text, uint64_t time_ms, uint64_t end_ms)
 {
-	uint64_t left_ms = end_ms > w->time_ms ? end_ms - w->time_ms : 0;
+	uint64_t left_ms = end_ms > time_ms ? end_ms - time_ms : 0;
 
 	text = decimal_put(text, left_ms / 1000);
 	*text++ = '.';
@@ -93,9 +95,11 @@ static char *put_hex(char *text, const uint8_t *bytes, size_t len)
 	return text + 2 * len;
 }
 
-void dump_ndjson_add(struct dump_writer *w, struct span hash, const struct record *r)
+/* Returns the length of the line, with its newline. */
+static size_t format_record(char line[static RECORD_LINE_MAX], uint64_t time_ms, struct span hash,
+	const struct record *r)
 {
-	char line[RECORD_LINE_MAX], *at = line;
+	char *at = line;
 	uint8_t version[8];
 
 	store_be64(version, r->version);
@@ -103,10 +107,17 @@ void dump_ndjson_add(struct dump_writer *w, struct span hash, const struct recor
 	at = stpcpy(at, "\", \"ip\": \"");
 	ip_format(&r->ip, at);
 	at = decimal_put(stpcpy(at + strlen(at), "\", \"port\": "), r->port);
-	at = put_ttl(stpcpy(at, ", \"ttl\": "), w, r->expiry_ms);
+	at = put_ttl(stpcpy(at, ", \"ttl\": "), time_ms, r->expiry_ms);
 	at = put_hex(stpcpy(at, ", \"version\": \""), version, sizeof(version));
 	at = stpcpy(at, r->version & 1 ? "\", \"withdrawn\": true}\n" : "\"}\n");
-	fwrite(line, 1, (size_t)(at - line), w->file);
+	return (size_t)(at - line);
+}
+
+void dump_ndjson_add(struct dump_writer *w, struct span hash, const struct record *r)
+{
+	char line[RECORD_LINE_MAX];
+
+	fwrite(line, 1, format_record(line, w->time_ms, hash, r), w->file);
 }
 
 void dump_ndjson_end(struct dump_writer *w)
@@ -207,17 +218,22 @@ static bool is_cut(const struct dump_reader *r)
 	return feof(r->file) && r->text[0] == '{' && !strchr("}\r", r->text[r->len - 1]);
 }
 
-/* Parses the next non-blank line into a new object. Returns 1, 0 at the end, or -1 with f set. */
-static int read_object(struct dump_reader *r, json_t **object, struct fault *f)
+/* Like read_line(), but skips blank lines. */
+static int next_line(struct dump_reader *r, struct fault *f)
 {
-	json_error_t error;
 	int found;
 
 	do
 		found = read_line(r, f);
 	while (found == 1 && is_blank(r));
-	if (found != 1)
-		return found;
+	return found;
+}
+
+/* Parses the line into a new object. Returns 1, 0 at the end, or -1 with f set. */
+static int parse_line(struct dump_reader *r, json_t **object, struct fault *f)
+{
+	json_error_t error;
+
 	*object = json_loadb(r->text, r->len, JSON_REJECT_DUPLICATES, &error);
 	if (!*object && r->partial && is_cut(r))
 		return 0;
@@ -228,6 +244,13 @@ static int read_object(struct dump_reader *r, json_t **object, struct fault *f)
 		return 1;
 	json_decref(*object);
 	return fault_at(r, 1, "malformed", NULL, "the line is not a JSON object", f);
+}
+
+static int read_object(struct dump_reader *r, json_t **object, struct fault *f)
+{
+	int found = next_line(r, f);
+
+	return found == 1 ? parse_line(r, object, f) : found;
 }
 
 /* ---- Head and tail ---- */
@@ -349,6 +372,33 @@ static int read_record(
 	return err == 0 ? read_version(r, line, &item->record, f) : err;
 }
 
+/* Reads a line that is exactly as an export writes it, in a fraction of Jansson's time. It picks
+ * the values from between the quotes without checks, because the record must give the same line
+ * again. */
+static bool read_unedited(const struct dump_reader *r, struct record_item *item)
+{
+	enum { HASH = 3, IP = 7, PORT = 10, TTL = 12, VERSION = 15 };
+	char line[RECORD_LINE_MAX] = {}, *rest = line, *part[VERSION + 1], *dot;
+	struct record *record = &item->record;
+
+	memcpy(line, r->text, r->len < sizeof(line) ? r->len : 0);
+	for (size_t i = 0; i < countof(part); i++)
+		if (!(part[i] = strsep(&rest, "\"")))
+			return false;
+	int len = hex_decode(part[HASH], strlen(part[HASH]), item->hash, sizeof(item->hash));
+	record->port = (uint16_t)strtoul(part[PORT] + 1, NULL, 10);
+	record->expiry_ms = r->head.time_ms + 1000 * strtoull(part[TTL] + 1, &dot, 10);
+	record->expiry_ms += strtoul(dot + 1, NULL, 10);
+	record->version = strtoull(part[VERSION], NULL, 16);
+	if (len < 1 || ip_parse(part[IP], &record->ip) != 0 ||
+		record->expiry_ms < r->head.time_ms || record->expiry_ms > DUMP_END_MAX)
+		return false;
+	item->hash_len = (uint8_t)len;
+	struct span hash = {item->hash, item->hash_len};
+	return format_record(line, r->head.time_ms, hash, record) == r->len + 1 &&
+	       memcmp(line, r->text, r->len) == 0;
+}
+
 /* ---- The whole file ---- */
 
 #define CUT_SHORT "the export is cut short: its last line is missing"
@@ -373,15 +423,6 @@ int dump_ndjson_open(struct dump_reader *r, struct fault *f)
 	r->again = found == 1 && !is_head;
 	r->ended = found == 0;
 	return err;
-}
-
-static int read_again(struct dump_reader *r, json_t **line, struct fault *f)
-{
-	if (!r->again)
-		return read_object(r, line, f);
-	r->again = false;
-	*line = json_loadb(r->text, r->len, 0, NULL);
-	return *line ? 1 : fault_at(r, 1, "memory", NULL, "out of memory", f);
 }
 
 /* Parses a line after the header. Returns 1 for a record, 0 for the trailer, or -1 with f set. */
@@ -410,7 +451,12 @@ int dump_ndjson_next(struct dump_reader *r, struct record_item *item, struct fau
 
 	if (r->ended)
 		return 0;
-	int found = read_again(r, &line, f);
+	int found = r->again ? 1 : next_line(r, f);
+	r->again = false;
+	if (found == 1 && read_unedited(r, item))
+		return 1;
+	if (found == 1)
+		found = parse_line(r, &line, f);
 	if (found < 0)
 		return -1;
 	if (found == 0) {

@@ -288,6 +288,48 @@ static void expect_fault(const char *text, bool partial, const char *message)
 	assert_int_equal(fault.status, EXIT_FAILED);
 }
 
+/* A space at its start makes a line differ from an export's, but leaves its meaning. */
+static void expect_same_with_a_space(const char *spaced)
+{
+	struct record_item plain, with_space;
+	long count = read_bytes(spaced + 1, strlen(spaced + 1), true, &plain);
+
+	assert_int_equal(read_bytes(spaced, strlen(spaced), true, &with_space), count);
+	if (count == 1)
+		same(&plain, &with_space);
+}
+
+static void a_line_means_the_same_however_it_is_spaced(void **)
+{
+	static const char *const values[][5] = {
+		{"ab01", "192.0.2.7", "80", "1.500", "\"0000000000000a10\""},
+		{"ab01", "2001:db8::7", "0", "0.000", "\"0000000000000a11\", \"withdrawn\": true"},
+		{"", "::", "65535", "279710976210.655", "\"ffffffffffffffff\""},
+		{"ff", "::", "65536", "279710976210.656", "\"fffffffffffffffe\""},
+		{"ff", "::", "1", "281474976710.656", "\"fffffffffffffffe\""},
+		{"ff", "::", "1", "18446744073709551.615", "\"fffffffffffffffe\""}};
+	char line[200];
+
+	for (size_t i = 0; i < countof(values); i++) {
+		const char *const *v = values[i];
+
+		snprintf(line, sizeof(line),
+			" {\"hash\": \"%s\", \"ip\": \"%s\", \"port\": %s, \"ttl\": %s, "
+			"\"version\": %s}\n",
+			v[0], v[1], v[2], v[3], v[4]);
+		expect_same_with_a_space(line);
+		for (char *at = line + 2; at[1]; at++) {
+			char was = *at;
+
+			for (const char *c = "019aFgx-+.e \"\\,:}"; *c; c++) {
+				*at = *c;
+				expect_same_with_a_space(line);
+			}
+			*at = was;
+		}
+	}
+}
+
 static void faults_name_their_place(void **)
 {
 	expect_fault("", false,
@@ -440,6 +482,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_part_of_lines_may_end_anywhere),
 		cmocka_unit_test(the_lines_are_these),
 		cmocka_unit_test(a_person_may_write_it),
+		cmocka_unit_test(a_line_means_the_same_however_it_is_spaced),
 		cmocka_unit_test(faults_name_their_place),
 		cmocka_unit_test(as_editors_and_windows_save_it),
 		cmocka_unit_test(a_line_has_a_limit),
