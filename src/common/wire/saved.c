@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "wire/saved.h"
 
+#include <sodium.h>
+
 #include "base/checksum.h"
 #include "wire/hash.h"
 
@@ -126,4 +128,49 @@ bool saved_next(struct saved_reader *s, struct span *hash, struct record *r)
 	s->left--;
 	*hash = s->last;
 	return true;
+}
+
+/* ---- Base64. libsodium's runs in constant time, and is slow, so it gets only the last group. ----
+ */
+
+#define BASE64 sodium_base64_VARIANT_ORIGINAL
+
+static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+void saved_to_text(const uint8_t *bytes, size_t len, char *text)
+{
+	for (; len >= 3; len -= 3, bytes += 3, text += 4) {
+		int group = bytes[0] << 16 | bytes[1] << 8 | bytes[2];
+
+		text[0] = digits[group >> 18];
+		text[1] = digits[group >> 12 & 63];
+		text[2] = digits[group >> 6 & 63];
+		text[3] = digits[group & 63];
+	}
+	sodium_bin2base64(text, SAVED_TEXT_SIZE(len), bytes, len, BASE64);
+}
+
+int saved_from_text(const char *text, size_t text_len, uint8_t *out, size_t size)
+{
+	const uint8_t *at = (const uint8_t *)text;
+	uint32_t values[256]; /* all bits are set for a character that is no digit */
+	size_t len = 0, last;
+
+	memset(values, 0xff, sizeof(values));
+	for (uint32_t i = 0; i < 64; i++)
+		values[(uint8_t)digits[i]] = i;
+	for (; text_len > 4 && size - len >= 3; text_len -= 4, at += 4) {
+		uint32_t group = values[at[0]] << 18 | values[at[1]] << 12 | values[at[2]] << 6 |
+		                 values[at[3]];
+
+		if (group >> 24)
+			return DHT_EMALFORMED;
+		out[len++] = (uint8_t)(group >> 16);
+		out[len++] = (uint8_t)(group >> 8);
+		out[len++] = (uint8_t)group;
+	}
+	if (sodium_base642bin(
+		    out + len, size - len, (const char *)at, text_len, NULL, &last, NULL, BASE64))
+		return DHT_EMALFORMED;
+	return (int)(len + last);
 }

@@ -68,4 +68,10 @@ struct saved_reader {
 /* Reads the next record. *hash points into the page. Returns false at the end. */
 bool saved_next(struct saved_reader *s, struct span *hash, struct record *r);
 
+/* Convert a page to base64 with a NUL, and back. The latter returns the page's length, or
+ * DHT_EMALFORMED, also if it is longer than size. */
+#define SAVED_TEXT_SIZE(len) (((len) + 2) / 3 * 4 + 1)
+void saved_to_text(const uint8_t *bytes, size_t len, char *text);
+[[nodiscard]] int saved_from_text(const char *text, size_t text_len, uint8_t *out, size_t size);
+
 #endif

@@ -3,7 +3,6 @@
 
 #include "daemon/control/transfer.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,8 +11,7 @@
 #include "sys/number_json.h"
 #include "wire/saved.h"
 
-#define ITEMS  256
-#define BASE64 sodium_base64_VARIANT_ORIGINAL
+#define ITEMS 256
 
 struct export {
 	struct table *table;
@@ -31,7 +29,7 @@ struct export {
 
 	uint64_t records;
 	uint8_t page[SAVED_PAGE_MAX];
-	char text[sodium_base64_ENCODED_LEN(SAVED_PAGE_MAX, BASE64)];
+	char text[SAVED_TEXT_SIZE(SAVED_PAGE_MAX)];
 };
 
 /* ---- Export ---- */
@@ -141,8 +139,7 @@ json_t *export_next(struct export *e, bool *last, const struct now *now)
 		err |= json_object_set_new(item, "notLoaded", json_true());
 	if (load == EXPORT_SET_ASIDE)
 		err |= json_object_set_new(item, "setAside", json_true());
-	size_t len = fill(e, now_mono_ms(now));
-	sodium_bin2base64(e->text, sizeof(e->text), e->page, len, BASE64);
+	saved_to_text(e->page, fill(e, now_mono_ms(now)), e->text);
 	*last = export_is_over(e);
 	if (*last)
 		err |= json_object_set_new(item, "records", number_json(e->records));
@@ -206,13 +203,11 @@ json_t *import_page(
 {
 	uint8_t page[SAVED_PAGE_MAX];
 	uint64_t n[SERVER_IMPORT_COUNT] = {};
-	size_t used = 0;
+	int len = saved_from_text(text, strlen(text), page, sizeof(page));
 
-	*malformed = sodium_base642bin(
-			     page, sizeof(page), text, strlen(text), NULL, &used, NULL, BASE64) ||
-	             !is_whole((struct span){page, used});
+	*malformed = len < 0 || !is_whole((struct span){page, (size_t)len});
 	if (*malformed)
 		return NULL;
-	merge(s, (struct span){page, used}, force, n, now);
+	merge(s, (struct span){page, (size_t)len}, force, n, now);
 	return counts(n);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/err.h"
+#include "sys/text_json.h"
 
 #define INTEGER_SURE 9007199254740992.0 /* a double can hold every integer up to this */
 
@@ -83,7 +84,8 @@ static int restore_integers(json_t *parameters)
 static json_t *load(const char *bytes, size_t len, json_error_t *error)
 {
 	const size_t flags = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL;
-	json_t *object = json_loadb(bytes, len, flags, error);
+	json_t *object = text_json_load(
+		bytes, len, "{\"method\":\"org.dht.Control.Import\",", flags, error);
 
 	if (object || json_error_code(error) != json_error_numeric_overflow)
 		return object;

@@ -13,4 +13,5 @@ tests_unit_common_wire_all_SOURCES = $(unit_main) tests/unit/common/wire/bodies.
 	tests/unit/common/wire/test_peer.c \
 	tests/unit/common/wire/test_peer_body.c \
 	tests/unit/common/wire/test_saved.c \
+	tests/unit/common/wire/test_saved_text.c \
 	tests/unit/common/wire/test_tracker.c
