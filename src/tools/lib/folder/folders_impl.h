@@ -205,7 +205,7 @@ bool files_may_read(const struct entry *e);
 
 /* Returns the file's number of hard links. Returns 0 if a hash must not be copied between its
  * links, for example because the file system has no stable inode numbers. */
-uint8_t names_count(const struct entry *folder, const struct stat *st);
+uint16_t names_count(const struct entry *folder, const struct stat *st);
 
 /* Gives f->inodes a size that suits the tree. Returns false when out of memory. */
 bool names_resize(struct folders *f);

@@ -17,16 +17,17 @@
 
 #include "folder/folders_impl.h"
 
-#define LINKS_MAX  64 /* a file with more is read again, as each change visits all its names */
-#define LINKS_GONE UINT8_MAX
+/* Twice the highest --keep of dht follow. There is a limit because each change visits all names. */
+#define LINKS_MAX  2000
+#define LINKS_GONE UINT16_MAX
 
-uint8_t names_count(const struct entry *folder, const struct stat *st)
+uint16_t names_count(const struct entry *folder, const struct stat *st)
 {
 	bool has_inodes = folder->kind == BENEATH_LOCAL && folder->place == 0;
 	/* A new file may get the inode of a deleted one. Archives give both the same mtime. */
 	bool has_own_time = st->st_mtim.tv_nsec != 0;
 
-	return has_inodes && has_own_time && st->st_nlink <= LINKS_MAX ? (uint8_t)st->st_nlink : 0;
+	return has_inodes && has_own_time && st->st_nlink <= LINKS_MAX ? (uint16_t)st->st_nlink : 0;
 }
 
 bool names_resize(struct folders *f)
@@ -91,7 +92,7 @@ static bool still_names(const struct entry *e, const struct stat *st)
 
 bool names_explain(struct folders *f, struct entry *e, const struct stat *st, struct hash_result *r)
 {
-	uint8_t links = names_count(e->parent, st);
+	uint16_t links = names_count(e->parent, st);
 	bool is_same_file = stamp_same_contents(&e->stamp, &r->stamp);
 	bool is_new_name = !is_same_file && !f->moved;
 	bool has_hash = is_same_file && e->state == ENTRY_KNOWN;
@@ -107,8 +108,12 @@ bool names_explain(struct folders *f, struct entry *e, const struct stat *st, st
 	const struct entry *known = has_hash ? e : other;
 	memcpy(r->sha256, f->contents.items[known->content].sha256, sizeof(r->sha256));
 	r->unsure = known->unsure;
+	/* A scan finds one name after the other, and only the first has news for the rest. */
+	bool is_news = !is_new_name || first->links != links ||
+	               !stamp_equal(&first->stamp, &r->stamp);
 	pthread_mutex_lock(&f->lock);
-	for (struct entry *one = first; one; one = other_from(hmap_next(&one->by_inode), e)) {
+	for (struct entry *one = first; one && is_news;
+		one = other_from(hmap_next(&one->by_inode), e)) {
 		one->stamp = r->stamp;
 		one->links = links;
 	}

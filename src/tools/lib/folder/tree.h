@@ -72,8 +72,8 @@ struct entry {
 		uint32_t again_s;  /* a file with errors: when to retry it */
 		uint32_t found_ms; /* a fresh file: the low bits of the time when it was found */
 	};
+	uint16_t links; /* a file: names_count() when it was last seen */
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
-	uint8_t links;  /* a file: names_count() when it was last seen */
 	enum age age;   /* a file: it decides how soon it is hashed */
 	enum entry_state state;
 	enum hashing hashing;       /* needs the lock */

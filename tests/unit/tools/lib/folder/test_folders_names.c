@@ -76,6 +76,30 @@ static void names_come_and_go_and_the_file_is_not_read(void **)
 	rig_end(&r);
 }
 
+/* As with the highest --keep of dht follow, while a further release arrives. */
+static void nor_is_a_file_with_a_thousand_names(void **)
+{
+	constexpr size_t names = 1000;
+	char name[32];
+	struct rig r;
+
+	begin_with_claim(&r, 1);
+	for (size_t i = 0; i < names; i++) {
+		snprintf(name, sizeof(name), "d/%zu", i);
+		link_name("d/claimed", name);
+	}
+	expect_claim(&r, 3 + names);
+	link_name("d/claimed", "d/next");
+	remove_name("d/claimed");
+	expect_claim(&r, 3 + names);
+	for (size_t i = 0; i < names; i++) {
+		snprintf(name, sizeof(name), "d/%zu", i);
+		remove_name(name);
+	}
+	rig_end(&r);
+	remove_name("d/next");
+}
+
 static void nor_is_it_if_the_events_are_lost(void **)
 {
 	struct rig r;
@@ -143,6 +167,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_come_and_go_and_the_file_is_not_read),
+		cmocka_unit_test(nor_is_a_file_with_a_thousand_names),
 		cmocka_unit_test(nor_is_it_if_the_events_are_lost),
 		cmocka_unit_test(a_new_name_does_not_hide_a_write),
 		cmocka_unit_test(a_file_with_the_mtime_of_an_archive_is_read_again),
