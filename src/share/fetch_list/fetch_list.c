@@ -139,6 +139,7 @@ static int run_locked(struct command *c)
 	/* A list may be older than the closed folder that it lies in, but then it is private. */
 	c->update.lacks_modes = !(c->list.sums.is_index && c->list.is_public) &&
 	                        peer_settings_have_key();
+	user_cache_cover(&c->fetcher.fetch.cache, c->conf->folder, USER_CACHE_LISTED);
 	saved_lists_read(&c->saved);
 	saved_lists_accept(&c->saved);
 	if (!update_plan(&c->update))

@@ -22,14 +22,15 @@ struct carried {
 	struct agent_mode file;
 };
 
-static struct carried carry_begin(struct links *l, int folder, const struct stat *st)
+static struct carried carry_begin(struct links *l, int folder, const struct stat *st, bool is_going)
 {
 	if (st->st_dev != l->device)
 		l->volume = beneath_volume(folder);
 	l->device = st->st_dev;
-	const struct user_cache_key key = user_cache_quick_key(st, l->volume);
+	struct user_cache_key key = user_cache_quick_key(st, l->volume);
 	struct carried c = {.volume = key.volume, .file.stamp = key.stamp};
 
+	key.is_going = is_going;
 	c.is_known = S_ISREG(st->st_mode) && user_cache_find(&l->cache, &key, c.file.sha256);
 	return c;
 }
@@ -57,8 +58,10 @@ static void vouch(struct links *l, const struct agent_mode *file)
 
 int links_remove(struct links *l, int folder, const char *name, const struct stat *st)
 {
-	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, st) : (struct carried){};
-	int fd = c.is_known ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
+	const struct carried c = carry_begin(l, folder, st, st->st_nlink == 1);
+	int fd = c.is_known && st->st_nlink > 1
+	                 ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC)
+	                 : -1;
 	int error = unlinkat(folder, name, 0) == 0 ? 0 : errno;
 	struct stat after;
 
@@ -78,7 +81,7 @@ int links_set_mode(struct links *l, const struct modes *m, const struct sums_ent
 
 	if (fd < 0)
 		return errno;
-	const struct carried c = carry_begin(l, folder, st);
+	const struct carried c = carry_begin(l, folder, st, false);
 	if (c.is_known && st->st_size >= USER_CACHE_MIN)
 		vouch(l, &c.file);
 	bool is_same = fstat(fd, &opened) == 0 && opened.st_ino == st->st_ino;
@@ -172,7 +175,7 @@ static bool link_file(struct linking *k, const char *old_path, const struct sums
 	int folder = dest_folder_parent(&k->to, e->name, true, &name);
 	if (folder < 0)
 		return errno == ENOSPC;
-	const struct carried c = carry_begin(k->links, folder, &st);
+	const struct carried c = carry_begin(k->links, folder, &st, false);
 	int error = linkat(source, old_name, folder, name, 0) == 0 ? 0 : errno;
 	/* An earlier try, or an overtaken release, may have left something under this name. */
 	if (error != 0 && fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {

@@ -319,7 +319,8 @@ class Channels(BatchTest):
             node.switch_off()
         for kind, node in machines.items():
             node.conf.unlink()
-            shutil.rmtree(node.home / ".cache/dht/hashes.pieces", ignore_errors=True)
+            for name in "hashes.pieces", "hashes.folders":
+                shutil.rmtree(node.home / ".cache/dht" / name, ignore_errors=True)
             (node.home / ".cache/dht/hashes").unlink(missing_ok=True)
             save(kind.replace("_", "-"), node.home)
 

@@ -156,10 +156,11 @@ static void list_one(void *list, struct entry *e)
 
 	if (e->state != ENTRY_KNOWN)
 		return;
-	const struct hash_cache_key key = hash_cache_key(&e->stamp, e->size, e->parent->volume);
+	const struct hash_cache_key key = hash_cache_key(
+		&e->stamp, e->size, e->parent->volume, tree_root(e)->cached_as);
 	for (size_t i = 0; i < key.count; i++)
 		l->items[l->count++] = (struct hash_cache_item){
-			key.stamps[i], l->folders->contents.items[e->content].sha256};
+			key.stamps[i], l->folders->contents.items[e->content].sha256, key.group};
 }
 
 static bool is_known(void *folders, const uint8_t sha256[32])

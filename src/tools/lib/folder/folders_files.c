@@ -359,7 +359,8 @@ static bool has_moved(const struct folders *f, const struct stat *st, struct has
 static bool is_remembered(
 	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r)
 {
-	const struct hash_cache_key key = hash_cache_key(&r->stamp, r->size, e->parent->volume);
+	const struct hash_cache_key key = hash_cache_key(
+		&r->stamp, r->size, e->parent->volume, tree_root(e)->cached_as);
 
 	if (!stamp_lasts(st) || e->parent->kind == BENEATH_IMAGE)
 		return false;

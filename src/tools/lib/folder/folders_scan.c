@@ -249,7 +249,10 @@ static void take_names(struct folders *f)
 static void take_folder(struct folders *f, struct entry *e)
 {
 	const struct fs_thread *t = f->fs;
+	char path[PATH_MAX];
 
+	if (!e->parent && !roots_only(f, e)[0] && roots_path(f, e, path))
+		e->cached_as = hash_cache_folder(&f->cache, path, 0, t->kind, t->volume);
 	pthread_mutex_lock(&f->lock);
 	f->last_place = e->place;
 	e->place = t->place;

@@ -69,8 +69,9 @@ struct entry {
 		};
 	};
 	union {
-		uint32_t again_s;  /* a file with errors: when to retry it */
-		uint32_t found_ms; /* a fresh file: the low bits of the time when it was found */
+		uint32_t again_s;   /* a file with errors: when to retry it */
+		uint32_t cached_as; /* a shared folder: from hash_cache_folder() */
+		uint32_t found_ms;  /* a fresh file: the low bits of the time when it was found */
 	};
 	uint16_t links; /* a file: names_count() when it was last seen */
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */

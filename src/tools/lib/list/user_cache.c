@@ -2,6 +2,7 @@
 #include "list/user_cache.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -53,8 +54,8 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 
 struct user_cache_key user_cache_quick_key(const struct stat *st, struct volume volume)
 {
-	return (struct user_cache_key){
-		stamp_of(st, 0), volume, (uint64_t)st->st_size, stamp_lasts(st), stamp_lasts(st)};
+	return (struct user_cache_key){stamp_of(st, 0), volume, (uint64_t)st->st_size,
+		stamp_lasts(st), stamp_lasts(st), .is_going = false};
 }
 
 struct stamp user_cache_stamp(const struct stat *st)
@@ -102,7 +103,21 @@ static void open_cache(struct user_cache *c)
 	c->is_open = true;
 }
 
-static void add_note(struct user_cache *c, struct stamp stamp, const uint8_t *sha256)
+void user_cache_cover(struct user_cache *c, const char *folder, uint64_t selection)
+{
+	char path[PATH_MAX];
+	int fd = realpath(folder, path) ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	open_cache(c);
+	c->folder = hash_cache_folder(
+		&c->cache, path, selection, beneath_kind(fd), beneath_volume(fd));
+	close(fd);
+}
+
+static void add_note(
+	struct user_cache *c, struct stamp stamp, uint16_t group, const uint8_t *sha256)
 {
 	if (c->count == c->capacity) {
 		size_t capacity = c->capacity > 0 ? 2 * c->capacity : 64;
@@ -112,14 +127,14 @@ static void add_note(struct user_cache *c, struct stamp stamp, const uint8_t *sh
 		c->notes = notes;
 		c->capacity = capacity;
 	}
-	c->notes[c->count].stamp = stamp;
+	c->notes[c->count] = (struct user_cache_note){.stamp = stamp, .group = group};
 	memcpy(c->notes[c->count++].sha256, sha256, sizeof(c->notes->sha256));
 }
 
 static void add_notes(struct user_cache *c, struct hash_cache_key key, const uint8_t *sha256)
 {
 	for (size_t i = 0; i < key.count; i++)
-		add_note(c, key.stamps[i], sha256);
+		add_note(c, key.stamps[i], key.group, sha256);
 }
 
 bool user_cache_find(
@@ -130,9 +145,12 @@ bool user_cache_find(
 	open_cache(c);
 	if (++c->lookups == MANY_LOOKUPS)
 		hash_cache_preload(&c->cache);
-	const struct hash_cache_key saved = hash_cache_key(&key->stamp, key->size, key->volume);
+	struct hash_cache_key saved = hash_cache_key(
+		&key->stamp, key->size, key->volume, c->folder);
+	saved.group = key->is_going ? HASH_CACHE_GONE : saved.group;
 	enum hash_cache_found found = hash_cache_find(&c->cache, &saved, sha256);
-	if (found == HASH_CACHE_AGING)
+	c->has_news |= found == HASH_CACHE_AGING;
+	if (found == HASH_CACHE_AGING || (found == HASH_CACHE_FRESH && c->folder))
 		add_notes(c, saved, sha256);
 	return found != HASH_CACHE_MISSING;
 }
@@ -143,15 +161,17 @@ void user_cache_keep(
 	if (!key->may_keep)
 		return;
 	open_cache(c);
-	add_notes(c, hash_cache_key(&key->stamp, key->size, key->volume), sha256);
+	add_notes(c, hash_cache_key(&key->stamp, key->size, key->volume, c->folder), sha256);
+	c->has_news = true;
 }
 
 void user_cache_fini(struct user_cache *c)
 {
-	struct hash_cache_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
+	struct hash_cache_item *items = c->has_news ? calloc(c->count, sizeof(*items)) : NULL;
 
 	for (size_t i = 0; items && i < c->count; i++)
-		items[i] = (struct hash_cache_item){c->notes[i].stamp, c->notes[i].sha256};
+		items[i] = (struct hash_cache_item){
+			c->notes[i].stamp, c->notes[i].sha256, c->notes[i].group};
 	for (int i = 0; items && i < SAVE_TRIES; i++) {
 		if (hash_cache_save(&c->cache, items, c->count) != EWOULDBLOCK)
 			break;

@@ -17,15 +17,20 @@
  * cache. */
 #define USER_CACHE_MIN (1 << 20)
 
+#define USER_CACHE_LISTED UINT64_MAX /* the selection of the files that a fetched list names */
+
 /* Initialize it with zeros. The cache file is opened on demand. */
 struct user_cache {
 	bool is_distrusted; /* the caller may set this: lookups fail, but new hashes are stored */
 	bool is_open;
+	bool has_news;   /* the notes have to be saved */
+	uint32_t folder; /* from hash_cache_folder(), or 0 */
 	size_t lookups;
 	struct hash_cache cache;
 	struct user_cache_note {
 		struct stamp stamp;
 		uint8_t sha256[32];
+		uint16_t group;
 	} *notes;
 	size_t count, capacity;
 };
@@ -35,6 +40,7 @@ struct user_cache_key {
 	struct volume volume; /* from beneath_volume() */
 	uint64_t size;
 	bool may_find, may_keep;
+	bool is_going; /* the caller may set this: a lookup marks the file as deleted */
 };
 
 /* Returns the key of an open file, whose fstat() is st. Call it before reading the file. If the
@@ -59,6 +65,10 @@ struct stamp user_cache_stamp(const struct stat *st);
  * back by a nanosecond, so that even a write in the same tick of the clock changes the stamp. *st
  * is the file's stat, and is updated. */
 struct stamp user_cache_seal(int fd, struct stat *st);
+
+/* Says that all files of this folder, and no others, will be looked up or recorded. The cache
+ * can then forget those that were deleted. selection is as for hash_cache_folder(). */
+void user_cache_cover(struct user_cache *c, const char *folder, uint64_t selection);
 
 /* Looks up a file's hash. Returns false if the cache does not have it. */
 bool user_cache_find(

@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/exitcode.h"
 #include "base/sha256.h"
 #include "sys/fd.h"
@@ -276,8 +277,13 @@ static int visit_entry(void *index, FTSENT *e)
 
 static int collect(struct index *x)
 {
-	int error = files_visit(x->folder, x->given->follows, visit_entry, x);
+	uint64_t selection = x->given->follows;
 
+	for (size_t i = 0; i < x->given->excludes.count; i++)
+		selection += checksum64(
+			x->given->excludes.items[i], strlen(x->given->excludes.items[i]));
+	user_cache_cover(&x->cache, x->folder, selection);
+	int error = files_visit(x->folder, x->given->follows, visit_entry, x);
 	if (error != 0 || x->console->fault.status != 0)
 		return error != 0 ? unreadable(x, x->folder, error) : x->console->fault.status;
 	for (size_t i = 0; i < x->given->excludes.count; i++)

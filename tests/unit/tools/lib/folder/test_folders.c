@@ -202,7 +202,7 @@ static bool is_believed(struct stamp saved)
 	sha256_of("remembered", sha256);
 	(void)unlink(scratch_path("hashes"));
 	assert_true(hash_cache_init(&m, scratch_path("hashes")));
-	assert_int_equal(hash_cache_save(&m, &(struct hash_cache_item){saved, sha256}, 1), 0);
+	assert_int_equal(hash_cache_save(&m, &(struct hash_cache_item){saved, sha256, 0}, 1), 0);
 	hash_cache_fini(&m);
 	rig_begin(&r, scratch_path("d/a"), scratch_path("hashes"));
 	rig_complete(&r);

@@ -26,7 +26,7 @@ static void make_cached(const char *name, off_t size, const uint8_t sha256[stati
 	struct stat st = make_file(name, size);
 	int fd = open(scratch_path(name), O_RDONLY | O_CLOEXEC);
 	struct stamp stamp = stamp_of(&st, 0);
-	struct hash_cache_item item = {stamp_to_save(&stamp, beneath_volume(fd)), sha256};
+	struct hash_cache_item item = {stamp_to_save(&stamp, beneath_volume(fd)), sha256, 0};
 	struct hash_cache cache;
 
 	close(fd);
