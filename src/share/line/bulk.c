@@ -13,7 +13,7 @@
 size_t bulk_write_line(
 	const uint8_t sha256[static 32], uint64_t step, char out[static BULK_LINE_MAX])
 {
-	hex_encode(sha256, 32, out);
+	hex_encode_public(sha256, 32, out);
 	return 64 + (size_t)snprintf(out + 64, BULK_LINE_MAX - 64, " %" PRIu64 "\n", step);
 }
 
@@ -27,7 +27,7 @@ static bool read_line(const char *text, size_t len, struct bulk_file *out)
 			return false;
 		out->step = 10 * out->step + (uint64_t)(text[i] - '0');
 	}
-	return hex_decode(text, 64, out->sha256, sizeof(out->sha256)) == sizeof(out->sha256);
+	return hex_decode_public(text, 64, out->sha256, sizeof(out->sha256)) == sizeof(out->sha256);
 }
 
 unsigned bulk_read_request(const char *text, size_t len,

@@ -228,7 +228,7 @@ static void write_file(const struct sums_entry *e, FILE *out)
 	static const char special[] = "\\\n\r";
 	char hex[HEX_LEN + 1];
 
-	hex_encode(e->sha256, sizeof(e->sha256), hex);
+	hex_encode_public(e->sha256, sizeof(e->sha256), hex);
 	if (e->size != SUMS_NO_SIZE)
 		fprintf(out, "%s%" PRIu64 "\n", words[e->kind], e->size);
 	/* Write a file named "-" as "./-", because sha256sum would read standard input. */
@@ -370,7 +370,7 @@ static bool read_plain_line(const char *line, struct dht_hash *hash, char *name)
 	size_t len = strlen(line);
 
 	if (len <= HEX_LEN + 2 || memcmp(line + HEX_LEN, "  ", 2) != 0 ||
-		hex_decode(line, HEX_LEN, hash->bytes, sizeof(hash->bytes)) < 0)
+		hex_decode_public(line, HEX_LEN, hash->bytes, sizeof(hash->bytes)) < 0)
 		return false;
 	hash->len = HEX_LEN / 2;
 	strcpy(name, line + HEX_LEN + 2);

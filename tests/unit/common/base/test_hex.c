@@ -80,6 +80,27 @@ static void what_is_refused(void **)
 	}
 }
 
+static void the_public_functions_agree_with_the_others(void **)
+{
+	uint8_t want[2], got[2];
+	char text[] = "a9..", own[5], other[5];
+
+	for (unsigned pair = 0; pair <= UINT16_MAX; pair++) {
+		const uint8_t bytes[] = {(uint8_t)(pair >> 8), (uint8_t)pair};
+		hex_encode(bytes, pair % 3, other);
+		hex_encode_public(bytes, pair % 3, own);
+		assert_string_equal(own, other);
+		memcpy(text + 2, bytes, 2);
+		int len = hex_decode(text, 4, want, sizeof(want));
+		assert_int_equal(hex_decode_public(text, 4, got, sizeof(got)), len);
+		assert_memory_equal(got, want, len > 0 ? (size_t)len : 0);
+	}
+	assert_int_equal(hex_decode_public("x0a9", 4, got, sizeof(got)), DHT_EMALFORMED);
+	assert_int_equal(hex_decode_public("abc", 3, got, sizeof(got)), DHT_EMALFORMED);
+	assert_int_equal(hex_decode_public("abcdef", 6, got, sizeof(got)), DHT_ESPACE);
+	assert_int_equal(hex_decode_public(NULL, 0, got, 0), 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -89,6 +110,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_text_len_counts),
 		cmocka_unit_test(each_place_of_a_word_is_checked),
 		cmocka_unit_test(what_is_refused),
+		cmocka_unit_test(the_public_functions_agree_with_the_others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
