@@ -8,6 +8,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "session/connect.h"
 
 #define SCREEN_ROWS 20
@@ -380,7 +381,7 @@ static void print_row(const struct announce *a, size_t i, const char *provider)
 {
 	char line[HASH_TEXT_MAX + 32 + WHERE_MAX], *end = line + 2 * (size_t)a->input.hashes[i].len;
 
-	dht_hash_format(&a->input.hashes[i], line);
+	hex_encode_public(a->input.hashes[i].bytes, a->input.hashes[i].len, line);
 	*end++ = ' ';
 	end = stpcpy(end, status_word(a, i));
 	if (provider[0])
@@ -396,7 +397,7 @@ static void print_json_row(struct announce *a, size_t i, bool not_there)
 	const char *file = input_name(&a->input, i);
 	char hash[HASH_TEXT_MAX];
 
-	dht_hash_format(&a->input.hashes[i], hash);
+	hex_encode_public(a->input.hashes[i].bytes, a->input.hashes[i].len, hash);
 	render_json(r, "{s:s, s:s", "hash", hash, "status", status_word(a, i));
 	if (file)
 		render_json(r, "s:o", "file", render_text(r->console, file));

@@ -91,7 +91,7 @@ static char *put_ttl(char *text, uint64_t time_ms, uint64_t end_ms)
 
 static char *put_hex(char *text, const uint8_t *bytes, size_t len)
 {
-	hex_encode(bytes, len, text);
+	hex_encode_public(bytes, len, text);
 	return text + 2 * len;
 }
 
@@ -385,7 +385,7 @@ static bool read_unedited(const struct dump_reader *r, struct record_item *item)
 	for (size_t i = 0; i < countof(part); i++)
 		if (!(part[i] = strsep(&rest, "\"")))
 			return false;
-	int len = hex_decode(part[HASH], strlen(part[HASH]), item->hash, sizeof(item->hash));
+	int len = hex_decode_public(part[HASH], strlen(part[HASH]), item->hash, sizeof(item->hash));
 	record->port = (uint16_t)strtoul(part[PORT] + 1, NULL, 10);
 	record->expiry_ms = r->head.time_ms + 1000 * strtoull(part[TTL] + 1, &dot, 10);
 	record->expiry_ms += strtoul(dot + 1, NULL, 10);

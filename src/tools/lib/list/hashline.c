@@ -75,7 +75,7 @@ static int read_line(char *line, struct dht_hash *out, size_t n)
 /* The fast path: parses a line that has nothing but hexadecimal digits. */
 static bool read_bare(const char *line, struct dht_hash *out)
 {
-	int len = hex_decode(line, strlen(line), out->bytes, sizeof(out->bytes));
+	int len = hex_decode_public(line, strlen(line), out->bytes, sizeof(out->bytes));
 
 	out->len = (uint8_t)len;
 	return len > 0;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "cli/cells.h"
 #include "cli/completion.h"
 #include "cli/text.h"
@@ -181,8 +182,8 @@ json_t *hash_json(const struct dht_hash *hash)
 {
 	char text[HASH_TEXT_MAX];
 
-	dht_hash_format(hash, text);
-	return json_string(text);
+	hex_encode_public(hash->bytes, hash->len, text);
+	return json_string_nocheck(text);
 }
 
 json_t *provider_json(const struct dht_provider *p)
@@ -221,7 +222,7 @@ static void print_found(const struct renderer *r, const struct dht_hash *hash,
 	char line[HASH_TEXT_MAX + DHT_ADDRESS_TEXT], *place = line;
 
 	if (strcmp(r->columns->key, hash_column.key) == 0) {
-		dht_hash_format(hash, line);
+		hex_encode_public(hash->bytes, hash->len, line);
 		place += 2 * (size_t)hash->len;
 		*place++ = ' ';
 	}
@@ -245,7 +246,7 @@ static void print_found_json(struct renderer *r, const struct dht_hash *hash, co
 {
 	char text[HASH_TEXT_MAX];
 
-	dht_hash_format(hash, text);
+	hex_encode_public(hash->bytes, hash->len, text);
 	render_json(r, "{s:s", "hash", text);
 	if (file)
 		render_json(r, "s:o", "file", render_text(r->console, file));
