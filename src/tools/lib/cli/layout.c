@@ -90,6 +90,12 @@ static void print_cut(const char *text, enum cut cut, size_t width, FILE *out)
 		fprintf(out, DOTS "%s", behind(text, text_width(text) - kept));
 }
 
+static void pad(int blanks, FILE *out)
+{
+	while (blanks-- > 0)
+		putc(' ', out);
+}
+
 static void print_title(const struct layout *t, const char *title, FILE *out)
 {
 	fprintf(out, t->bold ? "\033[1m%s\033[0m" : "%s", title);
@@ -114,7 +120,7 @@ static void print_row(
 			indent = OWN_INDENT;
 			fprintf(out, "\n%*s", OWN_INDENT, "");
 		}
-		fprintf(out, "%*s", c->right ? padding : 0, "");
+		pad(c->right ? padding : 0, out);
 		if (!texts)
 			print_title(t, text, out);
 		else if (width <= fit->widths[i])
@@ -124,7 +130,7 @@ static void print_row(
 		else
 			text_fold(text, indent, t->limit, out);
 		if (i + 1 < t->count)
-			fprintf(out, "%*s", (int)fit->gap + (c->right ? 0 : padding), "");
+			pad((int)fit->gap + (c->right ? 0 : padding), out);
 		indent += fit->widths[i] + fit->gap;
 	}
 	fputc('\n', out);

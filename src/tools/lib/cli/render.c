@@ -184,12 +184,12 @@ static void add_value(struct renderer *r, const struct column *c, const json_t *
 		[TONE_GOOD] = "\033[32m",
 		[TONE_WARN] = "\033[33m",
 		[TONE_BAD] = "\033[31m"};
-	const char *text = "-";
-	char number[24];
+	char number[24] = "-";
+	const char *text = number;
 
-	snprintf(number, sizeof(number), "%" JSON_INTEGER_FORMAT, json_integer_value(value));
 	if (json_is_integer(value))
-		text = number;
+		snprintf(
+			number, sizeof(number), "%" JSON_INTEGER_FORMAT, json_integer_value(value));
 	else if (json_is_boolean(value))
 		text = json_is_true(value) ? "yes" : "no";
 	else if (json_is_string(value))

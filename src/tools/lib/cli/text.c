@@ -73,7 +73,7 @@ static size_t width_until(const char *s, const char *end)
 	size_t n = 0;
 
 	for (; s < end; s++) {
-		if (strncmp(s, "\033[", 2) == 0 && strchr(s, 'm'))
+		if (s[0] == '\033' && s[1] == '[' && strchr(s, 'm'))
 			s = strchr(s, 'm');
 		else
 			n += ((unsigned char)*s & 0xc0) != 0x80;

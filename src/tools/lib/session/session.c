@@ -274,9 +274,11 @@ void show_found(struct renderer *r, const struct dht_hash *hash, const char *fil
 		if (file && count == 0)
 			render_row(r, row_for(r->console, hash, file));
 		for (size_t i = 0; i < count; i++) {
-			json_t *row = row_for(r->console, hash, file);
+			json_t *row = provider_json(&providers[i]);
 
-			json_object_update_new(row, provider_json(&providers[i]));
+			json_object_set_new(row, "hash", hash_json(hash));
+			json_object_set_new(
+				row, "file", file ? render_text(r->console, file) : NULL);
 			render_row(r, row);
 		}
 	}
