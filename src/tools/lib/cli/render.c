@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "cli/render.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,9 +62,11 @@ static inline void put(struct renderer *r, const char *bytes, size_t len)
 
 static void break_line(struct renderer *r)
 {
-	put(r, "\n", r->list ? 1 : 0);
-	for (size_t i = 0; r->list && i < r->depth; i++)
-		put(r, "  ", 2);
+	static const char indented[] = "\n                ";
+
+	assert(2 * r->depth < strlen(indented));
+	if (r->list)
+		put(r, indented, 1 + 2 * r->depth);
 }
 
 /* Jansson's output callback. Jansson passes each newline in a call of its own. */
@@ -95,7 +98,8 @@ static void put_part(struct renderer *r, const char *part, va_list *args)
 		json_decref(value);
 	} else {
 		put(r, part, 1);
-		put(r, " ", *part == ':' && r->list ? 1 : 0);
+		if (*part == ':' && r->list)
+			put(r, " ", 1);
 	}
 }
 

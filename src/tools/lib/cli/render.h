@@ -95,8 +95,8 @@ void render_row(struct renderer *r, json_t *row);
 
 /* Prints a row of JSON or a part of one, in place of render_row(), whose documents cost several
  * times as much as a lookup. The format is like that of json_pack(): s is a string that needs no
- * escaping, u an unsigned, and o a json_t. Commas are added where they are needed. The output still
- * forms a single document; a later error goes into its field "error". */
+ * escaping, u an unsigned, and o a json_t. Commas are added, and up to 8 brackets may be open. The
+ * output still forms a single document; a later error goes into its field "error". */
 void render_json(struct renderer *r, const char *format, ...);
 
 /* Prints the rows so far, except those that render_row() has added to a document. Returns

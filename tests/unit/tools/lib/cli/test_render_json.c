@@ -10,7 +10,7 @@
 #include "base/exitcode.h"
 #include "base/rng.h"
 
-#define DEPTH_MAX 5
+#define DEPTH_MAX 4
 
 static struct rng rng;
 
