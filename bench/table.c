@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "core/table/table.h"
+#include "wire/list.h"
 
 #define LIFE_MS 1800000
 #define BATCH   32
@@ -220,7 +221,7 @@ static struct ranked *make_crowd(const struct bench *b, uint32_t providers, bool
 		exit(1);
 	for (uint32_t i = 0; i < providers; i++) {
 		struct record r = make_record(b, i, 1);
-		all[i] = (struct ranked){table_cursor_of(&r.ip, r.port), i};
+		all[i] = (struct ranked){provider_cursor(&r.ip, r.port), i};
 	}
 	if (ordered)
 		qsort(all, providers, sizeof(*all), by_cursor);

@@ -3,11 +3,11 @@
 
 #include <assert.h>
 
+#include "base/keyed.h"
 #include "wire/fields.h"
 
 union item {
 	struct section section;
-	struct provider provider;
 	struct addr server;
 	struct ip ip;
 };
@@ -16,8 +16,6 @@ union item {
 
 static const struct field section_fields[] = {NUMBER(section.index), NUMBER(section.total),
 	NUMBER(section.next), LIST(section.providers, MSG_PROVIDER_LEN), {}};
-static const struct field provider_fields[] = {
-	BYTES(provider.ip), NUMBER(provider.port), NUMBER(provider.ttl_s), {}};
 static const struct field server_fields[] = {ADDRESS(server), {}};
 static const struct field ip_fields[] = {BYTES(ip), {}};
 
@@ -56,6 +54,22 @@ void write_provider(struct writer *w, const struct provider *p)
 	write_u32(w, p->ttl_s);
 }
 
+uint64_t provider_hash64(const struct ip *ip, uint16_t port)
+{
+	/* The key is public, because a cursor must be valid on each server and client. */
+	static const uint8_t key[KEYED_KEY_LEN] = "dht provider v1";
+	uint8_t bytes[sizeof(ip->b) + 2];
+
+	memcpy(bytes, ip->b, sizeof(ip->b));
+	store_be16(bytes + sizeof(ip->b), port);
+	return keyed_hash64(key, bytes, sizeof(bytes));
+}
+
+uint32_t provider_cursor(const struct ip *ip, uint16_t port)
+{
+	return (ip_is_v4(ip) ? 0 : FAMILY_CURSORS) | (uint32_t)(provider_hash64(ip, port) >> 33);
+}
+
 bool section_next(struct span *rest, struct section *out)
 {
 	return fields_next(section_fields, rest, out);
@@ -71,9 +85,17 @@ bool sections_ok(struct span sections)
 	return any && sections.len == 0;
 }
 
+/* Parsed by hand too, because a lookup may have many thousands. */
 bool provider_next(struct span *rest, struct provider *out)
 {
-	return fields_next(provider_fields, rest, out);
+	if (rest->len < MSG_PROVIDER_LEN)
+		return false;
+	struct reader r = reader_of(rest->p, rest->len);
+	read_copy(&r, out->ip.b, sizeof(out->ip.b));
+	out->port = read_u16(&r);
+	out->ttl_s = read_u32(&r);
+	*rest = read_rest(&r);
+	return true;
 }
 
 bool ip_next(struct span *rest, struct ip *out)

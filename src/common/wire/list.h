@@ -28,6 +28,13 @@ struct hash_list hash_list_of(struct span hash, uint8_t item[static 1 + HASH_MAX
 
 void write_provider(struct writer *w, const struct provider *p);
 
+/* The hash by which providers are sorted into pages: p(IP, PORT) in PROTOCOL.md. */
+uint64_t provider_hash64(const struct ip *ip, uint16_t port);
+
+/* The cursor of a page that begins with this provider. IPv4 has the first FAMILY_CURSORS. */
+uint32_t provider_cursor(const struct ip *ip, uint16_t port);
+#define FAMILY_CURSORS (UINT32_C(1) << 31)
+
 /* One section of a PROVIDERS reply: a page of the providers of one hash. */
 struct section {
 	uint8_t index;         /* which of the request's hashes */

@@ -5,6 +5,7 @@
 #include "core/state/apply.h"
 #include "core/table/page.h"
 #include "wire/tracker.h"
+#include "wire/list.h"
 
 #define ADDRESSES_MAX (PACKET_MAX / PEER_ADDRESS_MIN)
 
@@ -87,7 +88,7 @@ static void write_graves(struct fetch_reply *a)
 		rq->server->table, &a->key, cursor, max, l->records, &next, rq->now_ms);
 	for (size_t i = 0; i < n; i++) {
 		const struct record *r = &l->records[i];
-		if (end != 0 && table_cursor_of(&r->ip, r->port) >= end)
+		if (end != 0 && provider_cursor(&r->ip, r->port) >= end)
 			return;
 		if (lane_tell_record(r, rq->now_ms, &told) && !write_one(&a->w, &told))
 			return;

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "core/table/version.h"
+#include "wire/list.h"
 
 static uint32_t cursor_of(const struct record *r)
 {
-	return table_cursor_of(&r->ip, r->port);
+	return provider_cursor(&r->ip, r->port);
 }
 
 static int compare_numbers(uint64_t a, uint64_t b)

@@ -4,9 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/err.h"
-#include "base/keyed.h"
 #include "core/table/bucket_split.h"
 
 /* Marks a block handle as pointing to a struct head, by a size code that no real block has. The
@@ -39,24 +37,6 @@ struct head {
 };
 
 static_assert(sizeof(struct head) <= BLOCK_MIN, "the header must fit the smallest block");
-
-/* The key is public and the same on all servers, because a paging cursor must be valid on each of
- * them. */
-static const uint8_t provider_key[KEYED_KEY_LEN] = "dht provider v1";
-
-uint64_t provider_hash64(const struct ip *ip, uint16_t port)
-{
-	uint8_t bytes[18];
-
-	memcpy(bytes, ip->b, sizeof(ip->b));
-	store_be16(bytes + 16, port);
-	return keyed_hash64(provider_key, bytes, sizeof(bytes));
-}
-
-uint32_t provider_hash(const struct ip *ip, uint16_t port)
-{
-	return (uint32_t)(provider_hash64(ip, port) >> PROVIDER_HASH_REST);
-}
 
 static bool is_head(uint32_t half)
 {

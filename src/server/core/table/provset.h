@@ -34,6 +34,7 @@
 
 #include "core/table/blocks.h"
 #include "core/table/bucket.h"
+#include "wire/list.h"
 
 #define PROVIDER_HASH_BITS 31
 #define PROVIDER_HASH_REST (64 - PROVIDER_HASH_BITS)
@@ -92,12 +93,6 @@ struct half {
 	 * any expired provider. */
 	uint32_t leechers, dead_leechers;
 };
-
-/* SipHash-2-4(public key, 16 bytes of IP ‖ port in network order). */
-uint64_t provider_hash64(const struct ip *ip, uint16_t port);
-
-/* The top 31 bits of provider_hash64(). */
-uint32_t provider_hash(const struct ip *ip, uint16_t port);
 
 /* The number of providers, tombstones included. */
 uint32_t provset_count(const struct blocks *b, const struct provset *s);

@@ -290,11 +290,6 @@ uint64_t table_version(struct table *t, const struct table_key *key, const struc
 	return find_element(t, key, ip, port, now_ms, &p) ? p.version : 0;
 }
 
-uint32_t table_cursor_of(const struct ip *ip, uint16_t port)
-{
-	return provread_cursor(family_of(ip), provider_hash(ip, port));
-}
-
 /* Opens the hash's providers for reading. If it returns true, the partition is locked, and the
  * caller must unlock it. */
 static bool open_key(

@@ -289,9 +289,6 @@ size_t table_page(struct table *t, const struct table_key *key, uint32_t cursor,
 size_t table_graves(struct table *t, const struct table_key *key, uint32_t cursor, size_t max,
 	struct record *out, uint32_t *next, uint64_t now_ms);
 
-/* The cursor of a page that begins with this provider. Pure. */
-uint32_t table_cursor_of(const struct ip *ip, uint16_t port);
-
 /*
  * Gives up to max records of a partition, tombstones too, but none that has expired. Returns their
  * number. *cursor is 0 for the first call; each call sets it to where the next goes on, and to 0 at

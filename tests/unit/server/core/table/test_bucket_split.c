@@ -77,7 +77,7 @@ static int setup(void **state)
 	for (uint32_t i = 0; i < ALIKE; i++) {
 		struct record r = record_of(i, 40, i % 4 ? LATE : SOON);
 		assert_int_equal(
-			provider_hash(&r.ip, r.port), provider_hash(&first, alike[0].port));
+			provider_cursor(&r.ip, r.port), provider_cursor(&first, alike[0].port));
 		assert_int_equal(table_merge(c->table, &c->key, &r, true, NOW), TABLE_APPEARED);
 		table_check(c->table);
 	}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/rng.h"
+#include "wire/list.h"
 
 #include "unit/test_seed.h"
 #include "unit/unit.h"
@@ -19,7 +20,7 @@ static struct record record(unsigned n, uint64_t version)
 
 static uint32_t cursor(const struct record *r)
 {
-	return table_cursor_of(&r->ip, r->port);
+	return provider_cursor(&r->ip, r->port);
 }
 
 /* The records are in order. */

@@ -87,8 +87,8 @@ static void the_provider_hash_is_public(void **)
 	struct ip v4 = {{[10] = 0xff, 0xff, 192, 0, 2, 7}};
 	struct ip v6 = {{0x20, 0x01, 0x0d, 0xb8, [15] = 7}};
 
-	assert_int_equal(provider_hash(&v4, 8470), 1777380492);
-	assert_int_equal(provider_hash(&v6, 8470), 734024610);
+	assert_int_equal(provider_cursor(&v4, 8470), 1777380492);
+	assert_int_equal(provider_cursor(&v6, 8470), FAMILY_CURSORS + 734024610);
 }
 
 static void it_grows_and_shrinks_through_all_forms(void **state)
@@ -144,7 +144,7 @@ static void who_aims_at_one_place_is_like_anybody(void **state)
 
 	for (uint32_t i = 0; found < 60; i++) {
 		struct ip ip = rig_ip(i, true);
-		if (provider_hash(&ip, 1) >> 15 != 0x1234)
+		if (provider_hash64(&ip, 1) >> 48 != 0x1234)
 			continue;
 		found++;
 		assert_int_equal(add(r, i, true, 10), 0);
@@ -196,7 +196,7 @@ static struct hashed *in_order(uint32_t n, bool v6, bool down, uint32_t page)
 	assert_non_null(all);
 	for (uint32_t i = 0; i < n; i++) {
 		struct ip ip = rig_ip(i, v6);
-		all[i] = (struct hashed){provider_hash(&ip, 1), i};
+		all[i] = (struct hashed){provider_cursor(&ip, 1), i};
 	}
 	qsort(all, n, sizeof(*all), by_hash);
 	for (uint32_t from = 0; from < n; from += page)
@@ -309,9 +309,9 @@ static void equal_hashes_are_not_torn_apart_by_pages(void **state)
 	provread_set(&read, &r->blocks, &r->set, 1, 0);
 	do {
 		size_t n = provread_page(&read, cursor, 4, out, &cursor);
-		uint32_t first = provider_hash(&out[0].ip, 1);
+		uint32_t first = provider_cursor(&out[0].ip, 1);
 		assert_true(n > 0 && (first > last || given == 0));
-		last = provider_hash(&out[n - 1].ip, 1);
+		last = provider_cursor(&out[n - 1].ip, 1);
 		assert_true(cursor == 0 || cursor > last);
 		given += (uint32_t)n;
 	} while (cursor);

@@ -177,7 +177,7 @@ static void the_like_all_come(void **)
 	for (uint32_t i = 0; i < 4; i++) {
 		struct record r = rig_record(alike[i], false, 40, LATE);
 		struct ip ip = rig_ip(alike[i ^ 1], false);
-		assert_int_equal(provider_hash(&r.ip, 8470), provider_hash(&ip, 8470));
+		assert_int_equal(provider_cursor(&r.ip, 8470), provider_cursor(&ip, 8470));
 		assert_int_equal(table_merge(t, &key, &r, true, NOW), TABLE_APPEARED);
 	}
 	for (size_t max = 1; max <= 5; max++) {
