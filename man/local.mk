@@ -32,7 +32,7 @@ dist_man_MANS += \
 	man/dht-share.conf.5
 endif
 
-man_get_links = man/links/dht_answers_free.3
+man_get_links = man/links/dht_answers_free.3 man/links/dht_sample.3
 man_hash_links = \
 	man/links/dht_hash_fd.3 \
 	man/links/dht_hash_format.3 \
@@ -67,6 +67,7 @@ man_process_links = \
 	man/links/dht_start_drop.3 \
 	man/links/dht_start_get.3 \
 	man/links/dht_start_put.3 \
+	man/links/dht_start_sample.3 \
 	man/links/dht_start_watch.3 \
 	man/links/dht_timeout_ms.3
 man_put_links = man/links/dht_drop.3 man/links/dht_last_refusal.3 man/links/dht_own_ip.3

@@ -14,45 +14,7 @@
 
 /* ---- LOOKUP ---- */
 
-static int add_page(struct request *q, const struct section *section)
-{
-	struct span rest = section->providers;
-	struct provider p;
-
-	q->total = section->total;
-	while (provider_next(&rest, &p)) {
-		struct dht_provider one = provider_of(&p.ip, p.port, p.ttl_s);
-		int err = providers_add(&q->found, &one);
-		if (err)
-			return err;
-	}
-	return 0;
-}
-
-static void take_section(
-	struct requester *r, struct request *q, uint32_t server, const struct section *section)
-{
-	int err = q->cancelled ? 0 : add_page(q, section);
-
-	if (err == 0 && section->next != 0 && !q->cancelled) {
-		q->cursor = section->next;
-		q->page_server = server;
-		if (q->most != 0) {
-			err = DHT_ERR_PARTIAL;
-		} else if (++q->pages >= PAGES_MAX) {
-			err = DHT_ERR_PROTOCOL;
-		} else if (q->restarts > RESTARTS_MAX) {
-			err = DHT_ERR_TIMEOUT;
-		} else {
-			request_enqueue(r, q, true);
-			return;
-		}
-	}
-	providers_sort(&q->found);
-	request_end(r, q, err);
-}
-
-static void on_providers(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
+static void on_providers(struct requester *r, struct batch *b, uint32_t, const struct msg *m)
 {
 	struct span rest = m->providers.sections;
 	struct section section;
@@ -60,7 +22,7 @@ static void on_providers(struct requester *r, struct batch *b, uint32_t server, 
 	while (section_next(&rest, &section)) {
 		if (section.index >= b->count || !b->requests[section.index])
 			continue;
-		take_section(r, batch_remove(b, section.index), server, &section);
+		pages_take(r, batch_remove(b, section.index), &section);
 	}
 	if (b->live == 0)
 		batch_free(r, b);
@@ -197,22 +159,6 @@ static void on_pong(struct requester *r, struct batch *b, uint32_t, const struct
 	batch_free(r, b);
 }
 
-/* Keeps the first server first, because it is the one that was asked. Sorts the others, without
- * duplicates. */
-static void sort_servers(struct providers *p)
-{
-	size_t kept = 1;
-
-	if (p->count == 0)
-		return;
-	struct providers others = {.items = p->items + 1, .count = p->count - 1};
-	providers_sort(&others);
-	for (size_t i = 0; i < others.count; i++)
-		if (provider_compare(&others.items[i], &p->items[0]) != 0)
-			p->items[kept++] = others.items[i];
-	p->count = kept;
-}
-
 static void on_server_list(struct requester *r, struct batch *b, uint32_t, const struct msg *m)
 {
 	struct request *q = batch_remove(b, 0);
@@ -224,7 +170,10 @@ static void on_server_list(struct requester *r, struct batch *b, uint32_t, const
 		struct dht_provider p = provider_of(&one.ip, one.port, 0);
 		err = providers_add(&q->found, &p);
 	}
-	sort_servers(&q->found);
+	err = err ? err : providers_unique(&q->found, &r->rng);
+	/* The first server stays first, because it is the one that was asked. */
+	if (q->found.count > 0)
+		providers_sort(q->found.items + 1, q->found.count - 1);
 	request_end(r, q, err);
 	batch_free(r, b);
 }

@@ -139,8 +139,7 @@ bool batch_may_start(const struct requester *r, enum request_kind kind)
 	return !is_plain(r, kind) || plain_may_start(r, kind);
 }
 
-/* Moves the batch to another server. A paging cursor is valid at one server only, so a lookup
- * restarts from the first page. */
+/* Moves the batch to another server. */
 static void go_to(struct requester *r, struct batch *b, uint32_t server)
 {
 	const struct ip *from = &r->servers[b->server].addr.ip, *to = &r->servers[server].addr.ip;
@@ -153,14 +152,6 @@ static void go_to(struct requester *r, struct batch *b, uint32_t server)
 		r->slots[b->slot].generation++;
 	b->server = server;
 	b->tries_here = 1;
-	struct request *q = b->requests[0];
-	if (b->kind == REQUEST_GET && q && q->cursor != 0) {
-		q->cursor = 0;
-		q->pages = 0;
-		q->restarts++;
-		providers_fini(&q->found);
-		compact(r, b);
-	}
 }
 
 static void leave_avoided(struct requester *r, struct batch *b)
@@ -173,8 +164,6 @@ static uint32_t server_of(const struct requester *r, const struct request *first
 {
 	if (first->server >= 0)
 		return (uint32_t)first->server;
-	if (first->kind == REQUEST_GET && first->cursor != 0)
-		return first->page_server;
 	if (first->kind == REQUEST_GET && r->now.mono_us < r->detour_until_us)
 		return r->detour;
 	return servers_first(r);

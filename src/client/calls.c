@@ -139,7 +139,13 @@ static void take_get(struct call *c, size_t i, const struct outcome *o)
 
 int dht_get(struct dht *d, const struct dht_hash *hashes, size_t n, struct dht_answer **out)
 {
-	struct request_spec spec = {.kind = REQUEST_GET, .server = -1};
+	return dht_sample(d, hashes, n, 0, out);
+}
+
+int dht_sample(struct dht *d, const struct dht_hash *hashes, size_t n, uint16_t most,
+	struct dht_answer **out)
+{
+	struct request_spec spec = {.kind = REQUEST_GET, .server = -1, .sample = most};
 	struct call c = {.n = n, .take = take_get};
 
 	if (!out)

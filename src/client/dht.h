@@ -219,6 +219,11 @@ void dht_set_progress(struct dht *d, dht_progress *progress, void *arg);
 int dht_get(struct dht *d, const struct dht_hash *hashes, size_t n, struct dht_answer **out);
 void dht_answers_free(struct dht_answer *answers, size_t n);
 
+/* Like dht_get(), but a hash with more than `most` providers gets that many, chosen at random, and
+ * the others are not fetched. 0: no limit. */
+int dht_sample(struct dht *d, const struct dht_hash *hashes, size_t n, uint16_t most,
+	struct dht_answer **out);
+
 struct dht_put_options {
 	/* The provider's address, 16 bytes. NULL: the source address that the server sees, or with
 	 * base_only the one that this machine sends from. */
@@ -348,6 +353,8 @@ typedef void dht_done(void *arg, const struct dht_hash *hash, int error, uint8_t
  * closed. */
 struct dht_request *dht_start_get(
 	struct dht *d, const struct dht_hash *hash, dht_done *done, void *arg);
+struct dht_request *dht_start_sample(
+	struct dht *d, const struct dht_hash *hash, uint16_t most, dht_done *done, void *arg);
 struct dht_request *dht_start_put(struct dht *d, const struct dht_hash *hash,
 	const struct dht_put_options *options, dht_done *done, void *arg);
 struct dht_request *dht_start_drop(struct dht *d, const struct dht_hash *hash,

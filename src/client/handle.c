@@ -299,7 +299,7 @@ int handle_wait(struct dht *d, uint64_t wait_us)
 
 	if (timeout_ms < 0 || (uint64_t)timeout_ms > wait_ms)
 		timeout_ms = wait_ms < INT_MAX ? (int)wait_ms : INT_MAX;
-	if (poll(&p, 1, timeout_ms) < 0 && errno != EINTR)
+	if (timeout_ms != 0 && poll(&p, 1, timeout_ms) < 0 && errno != EINTR)
 		return DHT_ERR_SYSTEM;
 	return dht_process(d);
 }
@@ -372,8 +372,14 @@ static struct dht_request *start_request(
 struct dht_request *dht_start_get(
 	struct dht *d, const struct dht_hash *hash, dht_done *done, void *arg)
 {
+	return dht_start_sample(d, hash, 0, done, arg);
+}
+
+struct dht_request *dht_start_sample(
+	struct dht *d, const struct dht_hash *hash, uint16_t most, dht_done *done, void *arg)
+{
 	struct dht_request like = {.outcome = end_get, .done = done, .arg = arg};
-	struct request_spec spec = {.kind = REQUEST_GET, .hash = hash};
+	struct request_spec spec = {.kind = REQUEST_GET, .hash = hash, .sample = most};
 
 	return start_request(d, &like, &spec);
 }

@@ -29,12 +29,11 @@ static uint32_t full_budget(const struct requester *r)
 }
 
 /* Whether the batch may be sent to a further server. If some of its hashes were answered, its
- * server is alive. The cursor of a later page belongs to one server. */
+ * server is alive. */
 static bool may_hedge(const struct requester *r, const struct batch *b)
 {
 	return r->hedge_ms != 0 && b->kind == REQUEST_GET && !b->plain && !b->pinned &&
-	       b->hedges < HEDGES_MAX && b->hedges + 1U < b->tries_max && !batch_has_gaps(b) &&
-	       b->requests[0]->cursor == 0;
+	       b->hedges < HEDGES_MAX && b->hedges + 1U < b->tries_max && !batch_has_gaps(b);
 }
 
 static uint32_t doubt_of(const struct requester *r, uint32_t i)

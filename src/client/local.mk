@@ -27,6 +27,7 @@ libclient_la_SOURCES = \
 	src/client/keep.c src/client/keep.h src/client/keep_impl.h \
 	src/client/keep_check.c \
 	src/client/keep_renew.c \
+	src/client/pages.c \
 	src/client/plain.c \
 	src/client/port.c \
 	src/client/providers.c src/client/providers.h \
@@ -43,7 +44,7 @@ libclient_la_LIBADD = libhashtext.la libprofile.la libwire.la $(NETTLE_LIBS) $(S
 lib_LTLIBRARIES += libdht.la
 libdht_la_SOURCES =
 libdht_la_LIBADD = libclient.la
-libdht_la_LDFLAGS = -version-info 4:0:4 -no-undefined \
+libdht_la_LDFLAGS = -version-info 5:0:5 -no-undefined \
 	-Wl,--version-script=$(srcdir)/src/client/libdht.map
 EXTRA_libdht_la_DEPENDENCIES = $(srcdir)/src/client/libdht.map
 

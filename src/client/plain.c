@@ -188,7 +188,7 @@ static void take_have(struct requester *r, struct batch *b, const struct msg_hav
 		err = providers_add(&q->found, &one);
 	}
 	if (b->kind != REQUEST_PING) {
-		providers_sort(&q->found);
+		err = err ? err : providers_unique(&q->found, &r->rng);
 		q->total = (uint32_t)q->found.count;
 	}
 	request_end(r, q, err);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
+
 int providers_add(struct providers *p, const struct dht_provider *one)
 {
 	if (p->count == PROVIDERS_MAX)
@@ -27,26 +29,43 @@ int provider_compare(const struct dht_provider *a, const struct dht_provider *b)
 	return order ? order : (a->port > b->port) - (a->port < b->port);
 }
 
-/* Orders equal providers by TTL, longest first, because providers_sort() keeps the first. */
-static int compare_for_sort(const void *left, const void *right)
+static int compare_for_sort(const void *a, const void *b)
 {
-	const struct dht_provider *a = left, *b = right;
-	int order = provider_compare(a, b);
-
-	return order ? order : (a->ttl_s < b->ttl_s) - (a->ttl_s > b->ttl_s);
+	return provider_compare(a, b);
 }
 
-void providers_sort(struct providers *p)
+void providers_sort(struct dht_provider *items, size_t count)
 {
-	size_t kept = 0;
+	if (count > 1)
+		qsort(items, count, sizeof(*items), compare_for_sort);
+}
 
+int providers_unique(struct providers *p, struct rng *rng)
+{
 	if (p->count < 2)
-		return;
-	qsort(p->items, p->count, sizeof(*p->items), compare_for_sort);
-	for (size_t i = 1; i < p->count; i++)
-		if (provider_compare(&p->items[kept], &p->items[i]) != 0)
-			p->items[++kept] = p->items[i];
-	p->count = kept + 1;
+		return 0;
+	/* A hash set of the positions of those that are kept, counted from 1. Its key is random,
+	 * because strangers choose the addresses. */
+	size_t mask = (4u << (31 - __builtin_clz((unsigned)p->count))) - 1;
+	uint32_t *slots = calloc(mask + 1, sizeof(*slots)), kept = 0;
+	uint64_t key = rng_u64(rng);
+
+	if (!slots)
+		return DHT_ERR_MEMORY;
+	for (const struct dht_provider *one = p->items; one < p->items + p->count; one++) {
+		uint64_t hash = rng_mix(rng_mix(key ^ load_be64(one->ip)) ^ load_be64(one->ip + 8));
+		size_t at = rng_mix(hash ^ one->port) & mask;
+		while (slots[at] && provider_compare(&p->items[slots[at] - 1], one) != 0)
+			at = (at + 1) & mask;
+		if (!slots[at])
+			slots[at] = ++kept;
+		else if (p->items[slots[at] - 1].ttl_s >= one->ttl_s)
+			continue;
+		p->items[slots[at] - 1] = *one;
+	}
+	p->count = kept;
+	free(slots);
+	return 0;
 }
 
 void providers_mix(struct providers *p, struct rng *rng)

@@ -2,9 +2,9 @@
 /*
  * providers: the providers of one hash as they come in, page by page.
  *
- * Records come and go at the server while pages are fetched, so the same provider can be on two
- * pages; sorting at the end finds it. The list is limited to PROVIDERS_MAX, far above what any
- * server stores, so that a server cannot make it grow without end.
+ * The last page of a range of cursors reaches into the next range, so the same provider can be on
+ * two pages. The list is limited to PROVIDERS_MAX, far above what any server stores, so that a
+ * server cannot make it grow without end.
  */
 #ifndef DHT_CLIENT_PROVIDERS_H
 #define DHT_CLIENT_PROVIDERS_H
@@ -27,8 +27,11 @@ int providers_add(struct providers *p, const struct dht_provider *one);
 /* Compares by address, then port; the result is below, at or above 0. */
 int provider_compare(const struct dht_provider *a, const struct dht_provider *b);
 
-/* Sorts the list. Of providers with equal address and port it keeps the one that lives longest. */
-void providers_sort(struct providers *p);
+void providers_sort(struct dht_provider *items, size_t count);
+
+/* Of providers with equal address and port, keeps the one that lives longest, in the position of
+ * the first. Returns 0 or DHT_ERR_MEMORY. */
+int providers_unique(struct providers *p, struct rng *rng);
 
 /* Shuffles the list, so that not everybody goes to the same provider first. */
 void providers_mix(struct providers *p, struct rng *rng);

@@ -63,6 +63,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 	q->server = spec->server;
 	q->tries = spec->tries;
 	q->most = spec->most;
+	q->sample = spec->sample;
 	q->user = spec->user;
 	q->status = DHT_NO_ANSWER;
 	if (spec->hash) {
@@ -73,6 +74,8 @@ static struct request *request_new(struct requester *r, const struct request_spe
 		q->hash.len = 32;
 		requester_derive(r, q->hash.bytes, q->hash.len);
 	}
+	if (spec->kind == REQUEST_GET)
+		pages_init(r, q);
 	if (spec->kind == REQUEST_PUT || spec->kind == REQUEST_DROP)
 		set_put(q, spec->put);
 	if (spec->kind == REQUEST_EXIT && !set_password(q, spec->password)) {
@@ -129,20 +132,29 @@ struct request *requester_start(struct requester *r, const struct request_spec *
 	return q;
 }
 
-bool request_look_up(struct requester *r, struct request *q)
+struct request *request_child(struct requester *r, struct request *parent)
 {
 	struct request_spec spec = {
 		.kind = REQUEST_GET,
-		.hash = &q->hash,
-		.server = q->server,
-		.tries = q->tries,
+		.hash = &parent->hash,
+		.server = parent->server,
+		.tries = parent->tries,
+		.sample = parent->sample,
 	};
+	struct request *q = request_new(r, &spec);
 
+	if (q)
+		q->parent = parent;
+	return q;
+}
+
+bool request_look_up(struct requester *r, struct request *q)
+{
 	assert(!q->child);
-	q->child = requester_start(r, &spec);
+	q->child = request_child(r, q);
 	if (!q->child)
 		return false;
-	q->child->parent = q;
+	request_enqueue(r, q->child, false);
 	if (q->kind == REQUEST_WANT)
 		q->place = PLACE_HELD;
 	return true;
@@ -183,6 +195,8 @@ void request_end(struct requester *r, struct request *q, int error)
 		parent->child = NULL;
 		if (parent->kind == REQUEST_WANT)
 			plain_want_looked_up(r, parent, q);
+		else if (parent->kind == REQUEST_GET)
+			pages_ended(r, parent, q);
 		else
 			watching_looked_up(r, parent, q);
 	}
@@ -207,6 +221,12 @@ static void say_farewell(struct requester *r, const struct request *q)
 void requester_cancel(struct requester *r, struct request *q)
 {
 	cancel_child(r, q);
+	while (q->kind == REQUEST_GET && !link_alone(&q->ranges)) {
+		struct request *page = container_of(q->ranges.next, struct request, ranges);
+		link_remove(&page->ranges);
+		page->parent = NULL;
+		requester_cancel(r, page);
+	}
 	link_remove(&q->news);
 	switch (q->place) {
 	case PLACE_QUEUE: link_remove(&q->link); break;
@@ -273,6 +293,8 @@ static void fill_end(struct requester *r, struct request *q, struct outcome *out
 	/* For SERVERS the order stays: the first one is the server that was asked. */
 	if (q->kind != REQUEST_SERVERS)
 		providers_mix(&q->found, &r->rng);
+	if (q->sample && q->found.count > q->sample)
+		q->found.count = q->sample;
 	out->answer.total = q->total;
 	out->answer.provider_count = q->found.count;
 	out->answer.providers = q->found.items;

@@ -19,7 +19,7 @@
  *  - RATE_LIMITED halves the window and pauses.
  *  - After SHUTTING_DOWN or 'port unreachable' the next server is asked at once. The request ends
  *    once every server has said so twice.
- *  - After NEXT in PROVIDERS the request waits at the head of its queue for its next page.
+ *  - After NEXT in PROVIDERS the further pages go to the head of the queue (pages.c).
  *  - After 'not in time' in DONE the same datagram goes out again after a pause.
  *
  * All requests avoid a server for a while that was silent or refused (servers.c). The window is
@@ -141,6 +141,9 @@ struct request_spec {
 	/* GET: if not 0, and the hash has more providers than this or than fit one page, end with
 	 * DHT_ERR_PARTIAL and only their number. */
 	uint16_t most;
+	/* GET: if not 0, return at most so many providers, chosen at random. WATCH: of those that
+	 * the hash already has, report only a sample of at least this size. */
+	uint16_t sample;
 	void *user; /* comes back in the outcomes */
 };
 

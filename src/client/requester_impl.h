@@ -8,6 +8,7 @@
  *     hedge.c      a lookup that is late goes to another server too
  *     compose.c    writes a batch as a datagram
  *     answer.c     finds the batch that a datagram answers
+ *     pages.c      reads the pages of a hash with many providers, or a sample
  *     watching.c   what a watch knows of its hash
  *     port.c       a new source port after a silence of all servers
  *     plain.c      base messages, on slots
@@ -16,8 +17,7 @@
  * Where a request is:
  *
  *     QUEUE ─▶ BATCH ─▶ END ─▶ taken          its batch was answered or given up
- *       ▲        │
- *       └────────┘                            the next page
+ *                └─▶ HELD ─▶ END              a lookup whose further pages are under way
  *     HELD ─▶ QUEUE                           a want whose own lookup is under way
  *
  * and a batch:
@@ -39,7 +39,7 @@
 #include "base/rng.h"
 #include "client/providers.h"
 #include "client/requester.h"
-#include "wire/msg.h"
+#include "wire/list.h"
 
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S  UINT64_C(1000000)
@@ -49,13 +49,8 @@
 #define WATCH_PAUSE_US   (5 * US_PER_S) /* before a watch that has failed is tried again */
 
 #define TXID_CHAINS 1024
-#define SEENS_MAX   256   /* queued acks of events; beyond that the server resends */
-#define WINDOW_UNIT 256   /* the window is counted in fractions of a batch */
-#define PAGES_MAX   65536 /* the most pages in a lookup of one hash */
-
-/* How often a lookup may start again from the first page at another server. Without a limit, two
- * servers that both lose the second page would hand it to each other for ever. */
-#define RESTARTS_MAX 8
+#define SEENS_MAX   256 /* queued acks of events; beyond that the server resends */
+#define WINDOW_UNIT 256 /* the window is counted in fractions of a batch */
 
 enum request_place : uint8_t {
 	PLACE_QUEUE,
@@ -88,7 +83,7 @@ struct request {
 	struct link news; /* in requester.news, while an outcome can be taken */
 	struct link all;  /* in requester.all */
 	struct batch *batch;
-	struct request *parent; /* the want or watch that this lookup is for */
+	struct request *parent; /* the want or watch of this lookup, or the lookup of this page */
 	struct request *child;
 	void *user;
 	int error;
@@ -98,14 +93,18 @@ struct request {
 	enum request_place place;
 	bool cancelled;
 	uint16_t most;    /* GET: as in struct request_spec */
+	uint16_t sample;  /* GET, WATCH: likewise */
 	bool established; /* WANT: its first lookup has found that nobody has the hash */
 	uint8_t status;   /* PUT, DROP: the best status from any server */
 	struct dht_hash hash;
 	union {
 		struct { /* GET; SERVERS and WANT use only `found` */
 			struct providers found;
-			uint32_t total, cursor, pages, restarts;
-			uint32_t page_server; /* the server that the cursor belongs to */
+			uint32_t total, pages;
+			uint32_t cursor, last; /* the range that this request's page begins */
+			struct link ranges;    /* a ring of a lookup and its pages under way */
+			uint32_t range_count;
+			uint32_t window_start, window; /* of a sample; window 0: all are read */
 		};
 		struct { /* PUT, DROP */
 			struct ip ip;
@@ -223,8 +222,9 @@ struct requester {
 	uint8_t key[REQUESTER_KEY_LEN];
 
 	uint8_t secret[REQUESTER_SECRET_LEN];
-	uint64_t counter; /* number of values derived from the secret */
-	struct rng rng;   /* for the jitter of timeouts, and to shuffle providers */
+	uint64_t counter;      /* number of values derived from the secret */
+	struct rng rng;        /* for the jitter of timeouts, and to shuffle providers */
+	uint32_t window_start; /* of the newest sample */
 	struct requester_time now;
 
 	struct link queues[REQUEST_KINDS];
@@ -303,6 +303,9 @@ void request_end(struct requester *r, struct request *q, int error);
 
 /* Queues q for requester_take(), because it has a result or an event. */
 void request_tell(struct requester *r, struct request *q);
+
+/* Returns a new GET for the hash of `parent`, in no queue yet. NULL when there is no memory. */
+struct request *request_child(struct requester *r, struct request *parent);
 
 /* Starts a lookup of q's hash, whose result goes to q. False when there is no memory. */
 bool request_look_up(struct requester *r, struct request *q);
@@ -446,6 +449,18 @@ size_t compose_room(const struct requester *r, enum request_kind kind);
 size_t compose_batch(
 	const struct requester *r, const struct batch *b, uint32_t server, uint8_t *bytes);
 size_t compose_seen(const struct requester *r, const struct seen *s, uint8_t *bytes);
+
+/* ---- pages.c ---- */
+
+/* Prepares a new GET. */
+void pages_init(struct requester *r, struct request *q);
+
+/* Handles the reply to a lookup or to one of its pages. The caller has taken q out of its batch. */
+void pages_take(struct requester *r, struct request *q, const struct section *page);
+
+/* Called when a page has come or failed. After a failure the lookup asks for no further page, and
+ * ends with the last of those that are under way. */
+void pages_ended(struct requester *r, struct request *lookup, struct request *page);
 
 /* ---- watching.c ---- */
 

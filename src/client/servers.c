@@ -144,12 +144,6 @@ static bool ring_uses(const struct link *ring, uint32_t server)
 
 static bool is_used(const struct requester *r, uint32_t server)
 {
-	const struct request *q = queue_first(r, REQUEST_GET);
-
-	/* Lookups that wait for their next page are at the head of the queue. */
-	for (; q && q->cursor != 0; q = queue_next(r, REQUEST_GET, &q->link))
-		if (q->page_server == server)
-			return true;
 	return r->preferred == server || ring_uses(&r->due, server) ||
 	       ring_uses(&r->others, server);
 }

@@ -140,6 +140,7 @@ void watching_looked_up(struct requester *r, struct request *q, struct request *
 	struct known *items = calloc(room, sizeof(*items));
 	if (!items)
 		return;
+	providers_sort(lookup->found.items, lookup->found.count);
 	w->count = merge(r, w, &lookup->found, items);
 	w->capacity = room;
 	w->scan = 0;

@@ -17,6 +17,7 @@ tests_unit_client_all_SOURCES = $(unit_main) tests/unit/client/model.c tests/uni
 	tests/unit/client/test_hashtext.c \
 	tests/unit/client/test_hedge.c \
 	tests/unit/client/test_keep.c \
+	tests/unit/client/test_pages.c \
 	tests/unit/client/test_plain.c \
 	tests/unit/client/test_port.c \
 	tests/unit/client/test_profile.c \

@@ -155,20 +155,30 @@ static void answer_one(struct model *m, const struct model_packet *to, const str
 {
 	uint8_t bytes[MODEL_DATAGRAM];
 	struct writer w = build_start(bytes, sizeof(bytes), MSG_PROVIDERS, q->txid);
-	size_t total = model_count(m, hash), from = q->lookup.cursor, seen = 0;
-	size_t n = total < from ? 0 : total - from > MODEL_PAGE ? MODEL_PAGE : total - from;
+	const struct model_record *page[MODEL_PAGE + 2];
+	uint32_t cursors[MODEL_PAGE + 2];
+	size_t n = 0;
 
-	write_u8(&w, index);
-	write_u32(&w, (uint32_t)total);
-	write_u32(&w, from + n < total ? (uint32_t)(from + n) : 0);
-	write_u16(&w, (uint16_t)n);
-	for (size_t i = 0; i < m->record_count; i++) {
-		const struct model_record *r = &m->records[i];
-		if (!hash_is(&r->hash, hash) || seen++ < from || seen > from + n)
+	/* Keeps the page and the provider after it, sorted. */
+	for (const struct model_record *r = m->records; r < m->records + m->record_count; r++) {
+		uint32_t cursor = hash_is(&r->hash, hash) ? provider_cursor(&r->ip, r->port) : 0;
+		if (!hash_is(&r->hash, hash) || cursor < q->lookup.cursor)
 			continue;
-		struct provider p = {.ip = r->ip, .port = r->port, .ttl_s = 60};
-		write_provider(&w, &p);
+		size_t at = n;
+		for (; at > 0 && cursors[at - 1] > cursor; at--) {
+			cursors[at] = cursors[at - 1];
+			page[at] = page[at - 1];
+		}
+		cursors[at] = cursor;
+		page[at] = r;
+		n += n <= MODEL_PAGE;
 	}
+	write_u8(&w, index);
+	write_u32(&w, (uint32_t)model_count(m, hash));
+	write_u32(&w, n > MODEL_PAGE ? cursors[--n] : 0);
+	write_u16(&w, (uint16_t)n);
+	for (size_t i = 0; i < n; i++)
+		write_provider(&w, &(struct provider){page[i]->ip, page[i]->port, .ttl_s = 60});
 	reply(m, to, &w);
 }
 

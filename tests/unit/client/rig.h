@@ -103,9 +103,7 @@ void rig_quiet(struct rig *rig);
 /* Providers come in any order; this sorts them. */
 static inline void rig_sort(struct dht_answer *a)
 {
-	struct providers p = {.items = a->providers, .count = a->provider_count};
-
-	providers_sort(&p);
+	providers_sort(a->providers, a->provider_count);
 }
 
 #endif

@@ -219,7 +219,7 @@ static void pages_are_followed_to_the_last(void **)
 	rig_stop(&rig);
 }
 
-static void another_server_starts_from_the_first_page(void **)
+static void another_server_goes_on_at_the_same_page(void **)
 {
 	struct rig rig;
 
@@ -231,11 +231,10 @@ static void another_server_starts_from_the_first_page(void **)
 	rig_unreachable(&rig, &old);
 	assert_int_equal(rig_send(&rig), 1);
 	assert_int_equal(rig.sent[0].out.server, 1);
-	assert_int_equal(rig.sent[0].m.lookup.cursor, 0);
-	rig_providers(&rig, &old, 9, 0);
-	rig_quiet(&rig);
+	assert_int_equal(rig.sent[0].m.lookup.cursor, 77);
 	rig_providers(&rig, &rig.sent[0], 2, 0);
-	assert_int_equal(rig_end(&rig, "x", 0), 1);
+	rig_providers(&rig, &old, 9, 0);
+	assert_int_equal(rig_end(&rig, "x", 0), 2);
 	rig_stop(&rig);
 }
 
@@ -246,8 +245,7 @@ static void servers_that_never_get_to_the_second_page_are_an_error(void **)
 
 	one_request(&rig, REQUEST_GET);
 	while (rig.count == 1 && first_pages < 1000) {
-		/* Only first pages are answered. The requester asks for the second page until it is
-		 * the other server's turn. */
+		/* Only first pages are answered. */
 		if (rig.sent[0].m.lookup.cursor == 0) {
 			first_pages++;
 			rig_providers(&rig, &rig.sent[0], 1, 77);
@@ -256,7 +254,7 @@ static void servers_that_never_get_to_the_second_page_are_an_error(void **)
 			rig_wait_sent(&rig);
 		}
 	}
-	assert_int_equal(first_pages, 10);
+	assert_int_equal(first_pages, 1);
 	rig_end(&rig, "x", DHT_ERR_TIMEOUT);
 	rig_stop(&rig);
 }
@@ -593,7 +591,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_address_that_the_server_sees),
 		cmocka_unit_test(a_lookup_in_several_datagrams),
 		cmocka_unit_test(pages_are_followed_to_the_last),
-		cmocka_unit_test(another_server_starts_from_the_first_page),
+		cmocka_unit_test(another_server_goes_on_at_the_same_page),
 		cmocka_unit_test(servers_that_never_get_to_the_second_page_are_an_error),
 		cmocka_unit_test(pages_without_end_are_an_error),
 		cmocka_unit_test(what_each_status_means),

@@ -132,7 +132,7 @@ static void hedges_go_to_current_servers(void **)
 	rig_stop(&rig);
 }
 
-static void writes_and_later_pages_are_not_hedged(void **)
+static void later_pages_are_hedged_and_writes_are_not(void **)
 {
 	static const enum request_kind kinds[] = {REQUEST_PUT, REQUEST_DROP, REQUEST_WATCH};
 	struct rig_sent sent;
@@ -144,7 +144,11 @@ static void writes_and_later_pages_are_not_hedged(void **)
 	assert_int_equal(rig_send(&rig), 1);
 	for (size_t i = 0; i < countof(kinds); i++)
 		ask(&rig, kinds[i], &sent);
-	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS - 1), 0);
+	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS - 1), 2);
+	for (size_t i = 0; i < rig.count; i++) {
+		assert_int_equal(rig.sent[i].m.type, MSG_LOOKUP);
+		assert_int_equal(rig.sent[i].m.lookup.cursor, 7);
+	}
 	rig_stop(&rig);
 }
 
@@ -246,7 +250,7 @@ UNIT_MAIN()
 		cmocka_unit_test(lookups_return_to_the_first_server),
 		cmocka_unit_test(hedges_avoid_servers_that_were_replaced),
 		cmocka_unit_test(hedges_go_to_current_servers),
-		cmocka_unit_test(writes_and_later_pages_are_not_hedged),
+		cmocka_unit_test(later_pages_are_hedged_and_writes_are_not),
 		cmocka_unit_test(a_hedge_gets_its_cookie_and_its_errors_do_not_count),
 		cmocka_unit_test(a_distant_server_is_not_late),
 		cmocka_unit_test(useless_hedges_are_limited_and_useful_ones_are_not),

@@ -25,7 +25,7 @@ struct bench {
 	uint16_t port;                          /* of the provider that lookups list */
 	uint32_t next;                          /* the cursor in the first page of each answer */
 	uint32_t total;                         /* of providers that it claims; 0: the true one */
-	size_t unlimited;                       /* lookups without a MAX */
+	size_t unlimited;                       /* first pages without a MAX */
 	size_t events[DHT_KEEP_LOST + 1];
 };
 
@@ -110,7 +110,7 @@ static void answer_lookup(struct bench *b, const struct rig_sent *to)
 		store_be16(section + 27, b->port);
 		rig_answer(&b->rig, to, &m);
 		b->looked_up++;
-		b->unlimited += to->m.lookup.max == 0;
+		b->unlimited += to->m.lookup.max == 0 && to->m.lookup.cursor == 0;
 	}
 }
 
@@ -353,7 +353,7 @@ static size_t whole_lookups_among(uint32_t providers)
 	pass(&b, 1500000, DHT_STORED);
 	assert_int_equal(b.events[DHT_KEEP_LOST], 0);
 	bench_stop(&b);
-	return b.unlimited / 2; /* each has two pages */
+	return b.unlimited;
 }
 
 static void the_more_providers_the_rarer_all_are_fetched(void **)

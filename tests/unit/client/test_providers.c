@@ -29,11 +29,13 @@ static void the_order_is_address_then_port(void **)
 	assert_int_equal(provider_compare(&b, &c), 0);
 }
 
-static void sorting_leaves_each_once_with_its_longest_life(void **)
+static void each_is_kept_once_with_its_longest_life(void **)
 {
 	struct providers p = {};
+	struct rng rng;
 
-	providers_sort(&p);
+	rng_init(&rng, 7);
+	assert_int_equal(providers_unique(&p, &rng), 0);
 	assert_int_equal(p.count, 0);
 	add(&p, 3, 1, 10);
 	add(&p, 1, 2, 10);
@@ -41,8 +43,10 @@ static void sorting_leaves_each_once_with_its_longest_life(void **)
 	add(&p, 3, 1, 30);
 	add(&p, 3, 1, 20);
 	add(&p, 1, 2, 5);
-	providers_sort(&p);
+	assert_int_equal(providers_unique(&p, &rng), 0);
 	assert_int_equal(p.count, 3);
+	assert_int_equal(p.items[0].ip[15], 3);
+	providers_sort(p.items, p.count);
 	assert_int_equal(p.items[0].port, 1);
 	assert_int_equal(p.items[1].port, 2);
 	assert_int_equal(p.items[1].ttl_s, 10);
@@ -68,7 +72,7 @@ static void anybody_may_be_the_first(void **)
 	}
 	for (size_t i = 0; i < 4; i++)
 		assert_in_range(first[i], 850, 1150);
-	providers_sort(&p);
+	assert_int_equal(providers_unique(&p, &rng), 0);
 	assert_int_equal(p.count, 4);
 	providers_fini(&p);
 }
@@ -77,11 +81,13 @@ static void there_is_a_limit(void **)
 {
 	struct providers p = {};
 	struct dht_provider one = provider(1, 1, 1);
+	struct rng rng;
 
 	for (size_t i = 0; i < PROVIDERS_MAX; i++)
 		assert_int_equal(providers_add(&p, &one), 0);
 	assert_int_equal(providers_add(&p, &one), DHT_ERR_PROTOCOL);
-	providers_sort(&p);
+	rng_init(&rng, 7);
+	assert_int_equal(providers_unique(&p, &rng), 0);
 	assert_int_equal(p.count, 1);
 	providers_fini(&p);
 }
@@ -90,7 +96,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_order_is_address_then_port),
-		cmocka_unit_test(sorting_leaves_each_once_with_its_longest_life),
+		cmocka_unit_test(each_is_kept_once_with_its_longest_life),
 		cmocka_unit_test(anybody_may_be_the_first),
 		cmocka_unit_test(there_is_a_limit),
 	};

@@ -218,27 +218,6 @@ static void a_late_answer_counts_and_brings_it_back(void **)
 	rig_stop(&rig);
 }
 
-static void the_next_page_is_asked_where_the_first_was(void **)
-{
-	struct rig rig;
-	struct rig_sent first;
-
-	start(&rig, 2, false);
-	rig.r->window_now = WINDOW_UNIT;
-	rig_request(&rig, REQUEST_GET, "x");
-	rig_send(&rig);
-	rig_keep(&rig, 0, &first);
-	rig_request(&rig, REQUEST_PUT, "y");
-	rig_providers(&rig, &first, 1, 77);
-	rig.r->preferred = 1;
-	rig_send(&rig);
-	for (size_t i = 0; i < rig.count; i++) {
-		const struct rig_sent *s = &rig.sent[i];
-		assert_int_equal(s->out.server, s->m.type == MSG_LOOKUP ? 0 : 1);
-	}
-	rig_stop(&rig);
-}
-
 /* ---- Learning ---- */
 
 static struct addr server(uint8_t i)
@@ -429,7 +408,6 @@ UNIT_MAIN()
 		cmocka_unit_test(when_all_fail_all_are_tried),
 		cmocka_unit_test(who_will_not_is_left_out_too),
 		cmocka_unit_test(a_late_answer_counts_and_brings_it_back),
-		cmocka_unit_test(the_next_page_is_asked_where_the_first_was),
 		cmocka_unit_test(others_are_learned),
 		cmocka_unit_test(not_unless_it_is_wanted),
 		cmocka_unit_test(it_asks_now_and_then),
