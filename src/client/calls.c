@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/rng.h"
@@ -16,6 +17,7 @@
 #define EXIT_PINGS    2
 #define GATHER_LEAST  1000 /* with this many requests pending, replies are read in batches */
 #define GATHER_NS     200000
+#define LOOK_US       500000 /* how long a slow lookup may delay the watch of dht_want() */
 #define FOR_EVER_US   UINT64_MAX
 
 /* The state of one blocking call, with one item for each hash. */
@@ -221,8 +223,7 @@ static void take_want(struct call *c, size_t i, const struct outcome *o)
 	bool appeared = o->kind == OUTCOME_EVENT && o->event == DHT_APPEARED;
 	bool answered = o->kind == OUTCOME_END && o->error == 0 && o->answer.provider_count > 0;
 
-	/* A lookup reports all providers at once, sorted by address. Choose one of them at
-	 * random. */
+	/* Several hashes or providers may be reported at once. Choose one at random. */
 	if ((appeared || answered) && rng_below(&c->rng, ++c->found) == 0) {
 		c->which = i;
 		c->provider = appeared ? o->provider : o->answer.providers[0];
@@ -264,7 +265,7 @@ static int wait_for_want(struct dht *d, struct call *c, uint64_t end_us)
 static int want(struct dht *d, struct call *c, enum request_kind kind,
 	const struct dht_hash *hashes, uint64_t end_us)
 {
-	struct request_spec spec = {.kind = kind, .server = -1};
+	struct request_spec spec = {.kind = kind, .server = -1, .sample = 1};
 	int err = call_start(d, c, &spec, hashes);
 
 	if (err == 0)
@@ -272,7 +273,8 @@ static int want(struct dht *d, struct call *c, enum request_kind kind,
 	int saved = errno;
 	call_stop(d, c);
 	/* Send the messages that end the watches. */
-	(void)dht_process(d);
+	if (kind == REQUEST_WATCH)
+		(void)dht_process(d);
 	errno = saved;
 	return err;
 }
@@ -287,7 +289,17 @@ int dht_want(struct dht *d, const struct dht_hash *hashes, size_t n, uint32_t wa
 	if (n == 0 || !handle_hashes_ok(hashes, n))
 		return DHT_ERR_ARGUMENT;
 	rng_init(&c.rng, now_us);
-	int err = want(d, &c, d->base_only ? REQUEST_WANT : REQUEST_WATCH, hashes, end_us);
+	/* A lookup is enough if a hash already has a provider. A program that waits again and again
+	 * skips it, because a watch has to repeat it. A base WANT begins with its own lookup. */
+	int err = 0;
+	if (!d->base_only && !d->has_waited)
+		err = want(
+			d, &c, REQUEST_GET, hashes, now_us + MIN((end_us - now_us) / 2, LOOK_US));
+	if (!c.found) {
+		c.error = 0;
+		d->has_waited = true;
+		err = want(d, &c, d->base_only ? REQUEST_WANT : REQUEST_WATCH, hashes, end_us);
+	}
 	if (err == DHT_ERR_FULL) {
 		/* The server's watch limit is reached. Look the hashes up once, as one may have a
 		 * provider already. */

@@ -35,7 +35,8 @@ struct dht {
 	bool base_only;
 	bool finds_local; /* our source address must be looked up, for a PUT of the base protocol */
 	bool closing;
-	bool lacks_key; /* client.ini names a key that this user may not read */
+	bool has_waited; /* a dht_want() has found no provider at first */
+	bool lacks_key;  /* client.ini names a key that this user may not read */
 	dht_progress *progress;
 	void *progress_arg;
 	struct link started;

@@ -224,7 +224,7 @@ static void handle(
 	r->received[q[0]]++;
 	if (len > r->biggest)
 		r->biggest = (unsigned)len;
-	if (r->silent)
+	if (r->silent || (r->ignored_type && q[0] == r->ignored_type))
 		return;
 	switch (q[0]) {
 	case 0:

@@ -29,6 +29,7 @@ struct responder {
 	_Atomic(bool) deaf;        /* ignores the next EXIT */
 	_Atomic(unsigned) lag_ms;  /* virtual time that passes after each datagram (test_clock.h) */
 	_Atomic(uint8_t) prompt_type;   /* no time passes after a message of this type; 0: none */
+	_Atomic(uint8_t) ignored_type;  /* messages of this type get no answer; 0: none */
 	_Atomic(unsigned) received[32]; /* messages, by type */
 	_Atomic(unsigned) ports;        /* changes of port from GET to GET */
 	_Atomic(unsigned) biggest;      /* length of the longest datagram received */

@@ -322,19 +322,51 @@ static void a_want_that_nobody_fulfils(void **)
 	responder_start(&responder, 0);
 	test_clock_stop();
 	responder.lag_ms = 250;
-	/* Time passes at the lookup that follows the WATCH's reply. A client that timed out before
-	 * it had read that reply would not end the watch. */
+	/* Time passes at the lookups before and after the WATCH. A client that timed out before
+	 * it had read the WATCH's reply would not end the watch. */
 	responder.prompt_type = 22;
 	for (int base = 0; base < 2; base++) {
 		struct dht *d = connect_to(responder.address, base);
 		double start = seconds();
-		assert_int_equal(dht_want(d, &h, 1, 200, NULL, NULL), DHT_ERR_TIMEOUT);
-		assert_true(seconds() - start >= 0.2);
+		assert_int_equal(dht_want(d, &h, 1, base ? 200 : 400, NULL, NULL), DHT_ERR_TIMEOUT);
+		assert_true(seconds() - start >= (base ? 0.2 : 0.4));
 		assert_true(seconds() - start < 10);
 		dht_close(d);
 	}
 	/* The WATCH that starts it, and the one that ends it. */
 	responder_expect(&responder, 22, 2);
+	responder_stop(&responder);
+}
+
+static void a_want_looks_first_until_it_has_had_to_wait(void **)
+{
+	struct dht_hash there = hash(2, 9, 0), comes = hash(1, 0, 0);
+	struct responder responder;
+
+	responder_start(&responder, 0);
+	test_clock_stop();
+	struct dht *d = connect_to(responder.address, false);
+	assert_int_equal(dht_want(d, &there, 1, UINT32_MAX, NULL, NULL), 0);
+	assert_int_equal(responder.received[22], 0);
+	assert_int_equal(dht_want(d, &comes, 1, UINT32_MAX, NULL, NULL), 0);
+	responder_expect(&responder, 22, 2);
+	assert_int_equal(dht_want(d, &there, 1, UINT32_MAX, NULL, NULL), 0);
+	responder_expect(&responder, 22, 4);
+	dht_close(d);
+	responder_stop(&responder);
+}
+
+/* A server that is starting answers no lookup. */
+static void a_want_watches_although_its_lookup_fails(void **)
+{
+	struct dht_hash h = hash(1, 0, 0);
+	struct responder responder;
+
+	responder_start(&responder, 0);
+	responder.ignored_type = 16;
+	struct dht *d = connect_to(responder.address, false);
+	assert_int_equal(dht_want(d, &h, 1, UINT32_MAX, NULL, NULL), 0);
+	dht_close(d);
 	responder_stop(&responder);
 }
 
@@ -520,6 +552,9 @@ UNIT_MAIN()
 		cmocka_unit_test_teardown(the_next_server_takes_over, resume_clock),
 		cmocka_unit_test(want_one_of_several),
 		cmocka_unit_test_teardown(a_want_that_nobody_fulfils, resume_clock),
+		cmocka_unit_test(a_want_watches_although_its_lookup_fails),
+		cmocka_unit_test_teardown(
+			a_want_looks_first_until_it_has_had_to_wait, resume_clock),
 		cmocka_unit_test(a_want_for_more_than_is_watched),
 		cmocka_unit_test(ping_and_servers),
 		cmocka_unit_test_teardown(a_learned_server_takes_over, resume_clock),
