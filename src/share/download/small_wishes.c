@@ -96,8 +96,11 @@ static void pick_candidates(struct small_batch *b, struct wish *w, const struct 
 		else if (is_good)
 			w->candidates[CANDIDATES - 1] = one;
 		if (count == CANDIDATES && is_good)
-			break;
+			return;
 	}
+	/* A sample seldom has the head. */
+	if (a->provider_count == LOOKUP_SAMPLE && b->download->release)
+		w->candidates[CANDIDATES - 1] = b->download->line.head;
 }
 
 void wishes_look_up(struct small_batch *b, struct wish *w)
@@ -114,7 +117,8 @@ void wishes_look_up(struct small_batch *b, struct wish *w)
 		memcpy(hashes[count].bytes, w->job->sha256, 32);
 		count += !w->is_looked_up;
 	}
-	int err = b->error ? b->error : dht_get(b->conf->dht, hashes, count, &answers);
+	int err = b->error ? b->error
+	                   : dht_sample(b->conf->dht, hashes, count, LOOKUP_SAMPLE, &answers);
 	bool is_lost = !answers || (err != 0 && err != DHT_ERR_PARTIAL);
 	/* A line goes on with its head, and asks the directory again when that fails again. */
 	b->doubts_head = b->doubts_head && !is_lost;

@@ -11,6 +11,9 @@
  * providers at once, and more and more while none responds, until all were asked. It connects only
  * to addresses in `neighbours`, because anybody may announce any address.
  *
+ * It starts with a random sample of the providers, so that the lookups of a rollout do not grow
+ * with the square of the fleet. If none of those has the file, it fetches all.
+ *
  * A query waits patience_ms for a proof, but the HEAD requests go on for LOOKUP_PROOF_MS. So a late
  * proof is cached for the next query, and later queries wait longer for a provider that was late.
  *
@@ -36,6 +39,7 @@
 #include "share/peers/peer_error.h"
 
 #define LOOKUP_PROVIDERS   6    /* the most providers in one answer */
+#define LOOKUP_SAMPLE      1000 /* the most providers that a download starts with */
 #define LOOKUP_SEARCHES    64   /* hashes at a time */
 #define LOOKUP_PATIENCE_MS 100  /* default wait for a provider's response */
 #define LOOKUP_PROOF_MS    2000 /* timeout of a HEAD request, unless patience_ms is longer */

@@ -30,6 +30,7 @@ struct search {
 	uint32_t proof_ms;
 	struct addr known;           /* see struct lookup_wish */
 	struct dht_request *request; /* the running lookup; NULL once it is answered */
+	bool is_sample;              /* the directory may have providers that it did not name */
 	int error;                   /* with which it has failed, or 0 */
 	struct addr *candidates;     /* the providers that may be checked */
 	size_t candidate_count, next;
@@ -142,7 +143,8 @@ static void remember(struct search *s)
 {
 	struct lookup *lookup = s->lookup;
 
-	s->answer.unheard = (uint32_t)(s->candidate_count - s->next + s->running + s->surplus);
+	s->answer.unheard = (uint32_t)(s->candidate_count - s->next + s->running + s->surplus +
+				       s->is_sample);
 	if (!s->shared || (s->answer.count == 0 && s->answer.failure.kind == PEER_ERR_FULL))
 		return;
 	pthread_mutex_lock(&lookup->lock);
@@ -259,6 +261,7 @@ static void free_search(struct search *s)
 		if (container_of(l, struct check, link)->search == s)
 			free_check(container_of(l, struct check, link));
 	}
+	dht_cancel(lookup->dht, s->request);
 	link_remove(&s->link);
 	lookup->search_count--;
 	free(s->candidates);
@@ -296,6 +299,9 @@ static int choose(struct search *s, const struct dht_answer *a)
 	struct peer_error before;
 
 	s->answer.named = (uint32_t)a->provider_count;
+	s->answer.outside = 0;
+	s->candidate_count = s->next = 0;
+	free(s->candidates);
 	s->candidates = calloc(a->provider_count + 1, sizeof(*s->candidates));
 	if (!s->candidates)
 		return DHT_ERR_MEMORY;
@@ -330,10 +336,24 @@ static void on_named(
 	struct search *s = arg;
 
 	s->request = NULL;
+	s->is_sample = s->is_sample && !error && answer->provider_count == LOOKUP_SAMPLE;
 	note_directory(s, error);
 	s->error = error ? error : choose(s, answer);
 	if (s->error != 0 && s->answer.count == 0)
 		s->due_ms = CLOCK_NEVER;
+}
+
+/* Looks the hash up: only a sample of its providers, or all. False if out of memory. */
+static bool ask_directory(struct search *s, bool is_sample)
+{
+	struct dht_hash hash = {.len = 32};
+
+	memcpy(hash.bytes, s->sha256, sizeof(s->sha256));
+	s->is_sample = is_sample;
+	s->begun_ms = clock_ms();
+	s->request = dht_start_sample(
+		s->lookup->dht, &hash, is_sample ? LOOKUP_SAMPLE : 0, on_named, s);
+	return s->request != NULL;
 }
 
 static struct search *find_search(const struct lookup *lookup, const struct question *q)
@@ -360,7 +380,6 @@ static void check_known(struct search *s, const struct lookup_wish *wish)
 static struct search *new_search(struct lookup *lookup, const struct question *q)
 {
 	struct search *s = calloc(1, sizeof(*s));
-	struct dht_hash hash = {.len = 32};
 
 	if (!s)
 		return NULL;
@@ -374,10 +393,7 @@ static struct search *new_search(struct lookup *lookup, const struct question *q
 	memcpy(s->zone, lookup->zone, sizeof(s->zone));
 	pthread_mutex_unlock(&lookup->lock);
 	memcpy(s->sha256, q->sha256, sizeof(s->sha256));
-	memcpy(hash.bytes, q->sha256, sizeof(s->sha256));
-	s->begun_ms = clock_ms();
-	s->request = dht_start_get(lookup->dht, &hash, on_named, s);
-	if (!s->request) {
+	if (!ask_directory(s, true)) {
 		free(s);
 		return NULL;
 	}
@@ -447,7 +463,6 @@ static uint64_t await_directory(struct search *s, uint64_t now)
 
 	/* A known provider has proved that it has the file. The directory may name more. */
 	if (s->answer.count > 0 && now >= s->due_ms) {
-		s->surplus++;
 		dht_cancel(lookup->dht, s->request);
 		s->request = NULL;
 	}
@@ -457,7 +472,6 @@ static uint64_t await_directory(struct search *s, uint64_t now)
 		return CLOCK_NEVER;
 	if (!lookup->unanswered && now < s->begun_ms + lookup->directory_ms)
 		return s->begun_ms + lookup->directory_ms;
-	dht_cancel(lookup->dht, s->request);
 	note_directory(s, error);
 	tell(s, error);
 	free_search(s);
@@ -471,6 +485,12 @@ static uint64_t advance(struct search *s, uint64_t now)
 	if (s->request)
 		return await_directory(s, now);
 	uint64_t next = start_checks(s, now);
+	bool is_awaited = s->shared || !link_alone(&s->questions);
+	if (s->is_sample && s->running == 0 && s->answer.count == 0 && is_awaited) {
+		if (ask_directory(s, false))
+			return now;
+		s->error = DHT_ERR_MEMORY;
+	}
 	if (s->running == 0) {
 		tell(s, s->answer.count > 0 ? 0 : s->error);
 		free_search(s);

@@ -42,8 +42,8 @@ class Machines(unittest.TestCase):
         for name in ("files", "empty"):
             (self.home / name).mkdir()
         self.data, self.hash = self.add_file(1000)
-        server = lab.Server({"listen": {"address": THERE}}, starter=self.there.starter)
-        self.addCleanup(server.end)
+        self.server = lab.Server({"listen": {"address": THERE}}, starter=self.there.starter)
+        self.addCleanup(self.server.end)
 
     def add_file(self, size):
         data = seeded.data(size)
@@ -70,10 +70,10 @@ class Machines(unittest.TestCase):
                               (THERE, lab.PORT))
                 client.recv(2000)
 
-    def start_fetch(self, name):
+    def start_fetch(self, *arguments, near="0.0.0.0/0"):
         process = subprocess.Popen(
-            [*self.here.starter, str(lab.DHT), "-S", THERE, "fetch", "--neighbours", "0.0.0.0/0",
-             name], cwd=self.home, env=lab.clean_environment(), text=True,
+            [*self.here.starter, str(lab.DHT), "-S", THERE, "fetch", "--neighbours", near,
+             *arguments], cwd=self.home, env=lab.clean_environment(), text=True,
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
@@ -115,6 +115,45 @@ class Providers(Machines):
         self.assertEqual(self.finish(self.start_fetch(self.hash)), (0, ""))
         self.share(self.here, "empty", neighbours=["0.0.0.0/0"], patience="4s")
         self.assertEqual(self.get(f"/sha256/{self.hash}")[0], 307)
+
+    def crowd(self, address, count):
+        """Announces the file at so many ports of an address, at which nothing listens."""
+        with self.there.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
+            client.settimeout(lab.PATIENCE)
+            client.connect((THERE, lab.PORT))
+            for first in range(10000, 10000 + count, 50):
+                for port in range(first, first + 50):
+                    client.send(raw.announce(raw.txid(), [bytes.fromhex(self.hash)], address, port))
+                for _ in range(50):
+                    self.assertEqual(client.recv(2000)[-1], 0)
+
+    def test_one_among_more_than_a_sample_has(self):
+        """The others refuse connections, or are in no allowed network."""
+        self.provide()
+        self.crowd(THERE, lab.size(2000, 20000))
+        self.crowd(f"{GONE}.1", 20000)
+        for arguments in ([self.hash], ["--list", "list", "-o", "folder"]):
+            (self.home / "list").write_text(f"{self.hash}  file\n")
+            self.assertEqual(self.finish(self.start_fetch(*arguments, near=NETWORK))[0], 0)
+            self.assertEqual(next(self.home.glob("folder/file"), self.home / self.hash)
+                             .read_bytes(), self.data)
+        self.share(self.here, "empty", patience="1m")
+        self.assertEqual(self.get(f"/sha256/{self.hash}")[0], 307)
+
+    def test_a_download_starts_with_a_sample(self):
+        """One web server has the file at each of 20,000 addresses."""
+        self.there.run("ip", "route", "add", "local", "10.0.0.0/16", "dev", "lo")
+        self.here.run("ip", "route", "add", "10.0.0.0/16", "via", THERE)
+        web = provider.Provider(self.data, address="0.0.0.0",
+                                listener=self.there.socket(socket.AF_INET, socket.SOCK_STREAM))
+        self.addCleanup(web.end)
+        self.announce(self.hash, (f"10.0.{i // 250}.{i % 250 + 1}" for i in range(20000)), web.port)
+        (self.home / "list").write_text(f"{self.hash}  file\n")
+        for arguments in ([self.hash], ["--list", "list", "-o", "folder"]):
+            before = self.server.stats()["requests"]["lookup"]
+            self.assertEqual(self.finish(self.start_fetch(*arguments))[0], 0)
+            (self.home / self.hash).unlink(missing_ok=True)
+            self.assertLess(self.server.stats()["requests"]["lookup"] - before, 20000 // 55)
 
     def test_the_message_names_an_address_and_what_happened(self):
         self.lose_the_gone()
