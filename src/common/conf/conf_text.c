@@ -262,7 +262,10 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 	struct assembly a = {.t = t, .f = f, .last = ';', .bracket = '{'};
 	char *name = strdup(file);
 
-	t->text = calloc(1, CONF_TEXT_MAX);
+	/* calloc() would clear all of it, and a follower reads its settings every second. */
+	t->text = malloc(CONF_TEXT_MAX);
+	if (t->text)
+		t->text[0] = '\0';
 	if (!t->text || !name) {
 		faults_add(f, (struct place){.file = file}, NULL, "%s", err_text(DHT_ENOMEM));
 		free(name);
