@@ -27,7 +27,7 @@ MODULES = ("share/publish/batch share/publish/batch_tally share/publish/lead sha
            "share/steps/steps_command share/steps/steps_status share/steps/steps_target "
            "share/channel/verdict share/channel/channel_state "
            "share/channel/history share/channel/label share/channel/record share/channel/grant "
-           "common/base/addr common/base/hex common/base/rng").split()
+           "share/channel/signature common/base/addr common/base/hex common/base/rng").split()
 COMPILER = subprocess.check_output([SRC.parent / ".ci/compiler"], text=True).split()
 CC = [*COMPILER, "-std=gnu23", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common",
       f"-I{SRC}/tools/lib", "-O1", "-fsanitize=undefined", "-fno-sanitize-recover=all"]

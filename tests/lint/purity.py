@@ -24,6 +24,9 @@ USES = {
 # file → what else it may use, to read and write bytes in memory
 IN_MEMORY = {
     "src/tools/lib/folder/piece_table.c": ("sha256_add",),
+    # Its result depends only on its arguments, though it remembers recent ones.
+    **{f"src/share/channel/{name}.c": ("signature_is_valid",)
+       for name in ("grant", "label", "record")},
     "src/share/coding/chunk.c": ("XXH3_*",),
     "src/share/coding/decoder.c": ("ZSTD_*",),
     "src/share/coding/encoder.c": ("ZSTD_*",),

@@ -22,7 +22,7 @@ SRC = HERE.parents[1] / "src"
 MODULES = ("share/channel/channel_state share/channel/grant share/channel/history "
            "share/channel/label share/channel/record share/channel/verdict share/publish/batch "
            "share/publish/batch_tally share/publish/plan share/steps/course share/steps/keep "
-           "common/base/addr common/base/hex common/base/rng").split()
+           "share/channel/signature common/base/addr common/base/hex common/base/rng").split()
 COMPILER = subprocess.check_output([SRC.parent / ".ci/compiler"], text=True).split()
 CC = [*COMPILER, "-std=gnu23", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common",
       f"-I{SRC}/tools/lib", "-fsanitize=undefined", "-fno-sanitize-recover=all"]

@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <strings.h>
 
+#include "share/channel/signature.h"
+
 #define PURPOSE      "dht grant 1"
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define AT_FIELDS    offsetof(struct grant, term)
@@ -63,7 +65,7 @@ bool grant_is_valid(const struct grant *g, const struct channel *c)
 
 	signed_text(g, c, text);
 	return grant_is_name(g->name) &&
-	       crypto_sign_verify_detached(g->signature, text, sizeof(text), c->key) == 0;
+	       signature_is_valid(g->signature, text, sizeof(text), c->key);
 }
 
 /* ---- The signers of a term ---- */

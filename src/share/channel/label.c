@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/hex.h"
 #include "share/channel/record.h"
+#include "share/channel/signature.h"
 
 #define PURPOSE    "dht label 1"
 #define SIGNED_MAX (sizeof(PURPOSE) + 32 + 4 + 8 + 32 + LABEL_TEXT_LEN)
@@ -68,8 +69,8 @@ bool label_read(struct record *r, const struct channel *c, const char *line, siz
 
 	if (!parse(&other.label, line, len) || load_be32(head + AT_SEQUENCE) != r->sequence)
 		return false;
-	if (crypto_sign_verify_detached(
-		    head, bytes, signed_text(&other, c, bytes), record_public_key(r, c)) != 0)
+	if (!signature_is_valid(
+		    head, bytes, signed_text(&other, c, bytes), record_public_key(r, c)))
 		return false;
 	return label_take(r, &other);
 }

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/hex.h"
+#include "share/channel/signature.h"
 
 #define KEY_LEN  24
 #define TEXT_MAX (16 + 32 + RECORD_STAGED_LEN + sizeof(struct grant))
@@ -67,8 +68,7 @@ bool record_read(struct record *out, const struct channel *c, const uint8_t *byt
 	r.sequence = load_be32(r.bytes + AT_SEQUENCE);
 	if (appended != 0 && !(grant_covers(&r.grant, r.sequence) && grant_is_valid(&r.grant, c)))
 		return false;
-	if (crypto_sign_verify_detached(
-		    bytes, text, signed_text(&r, c, text), record_public_key(&r, c)) != 0)
+	if (!signature_is_valid(r.bytes, text, signed_text(&r, c, text), record_public_key(&r, c)))
 		return false;
 	r.time_s = load_be64(r.bytes + AT_TIME);
 	if (r.sequence == 0 || r.sequence > RECORD_SEQUENCE_MAX || r.time_s > INT64_MAX)
