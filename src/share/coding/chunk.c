@@ -25,12 +25,19 @@ size_t chunk_cut(const uint8_t *data, size_t len, bool is_last)
 
 	for (; at < MIN(end, CHUNK_MIN - 1); at++)
 		hash = 2 * hash + gear[data[at]];
-#pragma GCC unroll 8
-	for (; at < end; at++) {
-		hash = 2 * hash + gear[data[at]];
-		if (hash < CUT_BELOW)
+	/* Two bytes at a time, so that each step waits for only one addition. */
+#pragma GCC unroll 4
+	for (; at + 1 < end; at += 2) {
+		uint64_t first = gear[data[at]], both = 2 * first + gear[data[at + 1]];
+		__asm__("" : "+r"(both)); /* otherwise clang adds them to the hash one by one */
+		if (2 * hash + first < CUT_BELOW)
 			return at + 1;
+		hash = 4 * hash + both;
+		if (hash < CUT_BELOW)
+			return at + 2;
 	}
+	if (at < end && 2 * hash + gear[data[at]] < CUT_BELOW)
+		return at + 1;
 	return is_last || end == CHUNK_MAX ? end : 0;
 }
 
