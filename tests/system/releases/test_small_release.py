@@ -41,6 +41,16 @@ class UnchangedFiles(ChannelsTest):
         self.assertEqual(calls, {"stat": 1})
         self.assertLess(self.calls("/hashes>")["pread64"], FILES // 2)
 
+    def test_the_record_goes_out_before_its_announcement(self):
+        """No datagram lies between asking the followers and telling them."""
+        node, = self.followers(1)
+        node.reaches(1)
+        self.origin.publish(self.origin.source, before=("strace", "-yy", "-o", self.trace),
+                            env=self.traced["env"])
+        sent = re.findall(r"^(?:send|write)\w*\(\d+<(UDP|TCP).*?(GET|POST|$)",
+                          self.trace.read_text(), re.M)
+        self.assertEqual(sent[sent.index(("TCP", "POST")) - 1], ("TCP", "GET"))
+
     def test_the_follower_links_it_and_never_opens_it(self):
         node = Node(self)
         self.ends(node.follow("--once").follower)
