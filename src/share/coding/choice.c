@@ -184,6 +184,11 @@ uint64_t choice_file_bytes(const struct choice *c, uint64_t transferred)
 	return c->has_paid ? transferred * c->growth / 100 : transferred;
 }
 
+uint64_t choice_link_to_tell(const struct choice *c)
+{
+	return c->is_sampled && !c->is_sender_slow ? c->link : 0;
+}
+
 uint32_t choice_upload_ms(const struct choice *c, uint32_t names)
 {
 	uint64_t rate = MAX(c->link / UPLINK_SHARE, UPLINK_MIN);
@@ -356,6 +361,8 @@ void choice_coded(struct choice *c, struct choice_file *f, const struct choice_w
 	if (c->link == 0)
 		return;
 	c->link = MAX(c->link, rate_of(w->transferred, MAX(w->all_us, SAMPLE_US)));
+	if (sender_us > link_us(c, w->transferred + w->copied) + CHOICE_LOSS_US)
+		c->is_sender_slow = true;
 	/* The sender, the link and the receiver work at the same time. */
 	uint64_t plain_us = MAX(link_us(c, w->bytes), w->storing_us);
 	uint64_t stream_us = MAX(link_us(c, w->transferred), w->receiver_us);

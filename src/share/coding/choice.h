@@ -76,8 +76,9 @@ struct choice {
 	unsigned resamples;
 	/* Total work time of the windows that took more than half of their time for work. */
 	uint64_t busy_us;
-	uint64_t coded; /* bytes of all windows so far */
-	bool has_paid;  /* whether the last window has paid */
+	bool is_sender_slow; /* its coding has held a window back, which is never forgotten */
+	uint64_t coded;      /* bytes of all windows so far */
+	bool has_paid;       /* whether the last window has paid */
 	/* The last window's decoded size, in percent of its size on the network. */
 	uint64_t growth;
 	/* Whether the last window with names has matched enough old chunks. */
@@ -150,6 +151,10 @@ struct choice_range choice_old_range(const struct choice *c, const struct choice
 /* Estimates how many bytes of the file `transferred` bytes on the network will decode to. It uses
  * the ratio of the last window, if that window has paid. */
 uint64_t choice_file_bytes(const struct choice *c, uint64_t transferred);
+
+/* The speed of the link to tell the sender, which compresses harder for a slow one. Returns 0 if it
+ * is not measured, or if the sender has too little CPU time for that. */
+uint64_t choice_link_to_tell(const struct choice *c);
 
 /* Returns how long the upload of this number of chunk names may take. It is generous, because an
  * uplink can be much slower than its downlink. */

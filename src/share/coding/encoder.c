@@ -10,9 +10,10 @@
 #include "base/bytes.h"
 #include "share/coding/chunk.h"
 
-#define LEVEL 1 /* level 3 sends a tenth less, for more than twice the CPU time */
-#define BLOCK ((size_t)16 << 10)
-#define NONE  UINT32_MAX
+#define SLOW_LINK      15000000 /* bytes per second */
+#define VERY_SLOW_LINK 3000000
+#define BLOCK          ((size_t)16 << 10)
+#define NONE           UINT32_MAX
 
 struct encoder {
 	uint64_t seed, secret;
@@ -48,6 +49,14 @@ static uint32_t *slot_of(struct encoder *e, uint64_t name)
 	return &e->slots[i];
 }
 
+/* Each step sends about a tenth less, for up to twice the CPU time. */
+static int level_for(uint64_t link)
+{
+	if (link == 0 || link >= SLOW_LINK)
+		return 1;
+	return link >= VERY_SLOW_LINK ? 3 : 5;
+}
+
 struct encoder *encoder_new(const struct coding_request *r, uint64_t secret)
 {
 	struct encoder *e = calloc(1, sizeof(*e));
@@ -56,7 +65,7 @@ struct encoder *encoder_new(const struct coding_request *r, uint64_t secret)
 		free(e);
 		return NULL;
 	}
-	ZSTD_CCtx_setParameter(e->zstd, ZSTD_c_compressionLevel, LEVEL);
+	ZSTD_CCtx_setParameter(e->zstd, ZSTD_c_compressionLevel, level_for(r->link));
 	ZSTD_CCtx_setParameter(e->zstd, ZSTD_c_windowLog, CODING_ZSTD_LOG);
 	e->output = (ZSTD_outBuffer){e->out, sizeof(e->out), 0};
 	e->seed = r->seed;

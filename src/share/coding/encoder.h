@@ -5,7 +5,7 @@
  *     encoder_room() ─▶ encoder_add() ─▶ perhaps encoder_flush() ─▶ encoder_take(), and again
  *
  * In a line of machines, the receiver can decode and pass on only complete zstd blocks. So the
- * blocks are kept short. An encoder uses about 4 MB of memory.
+ * blocks are kept short. An encoder uses about 4 MB of memory, or 6 MB for a very slow link.
  */
 #ifndef DHT_SHARE_CODING_ENCODER_H
 #define DHT_SHARE_CODING_ENCODER_H

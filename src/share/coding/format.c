@@ -24,7 +24,7 @@ bool coding_read_request(const void *body, size_t len, bool is_range, struct cod
 
 	if (len < CODING_HEAD_LEN)
 		return false;
-	out->first = load_be64(head);
+	*out = (struct coding_request){.first = load_be64(head)};
 	out->end = load_be64(head + 8);
 	out->seed = load_be64(head + 16);
 	out->count = load_be32(head + 24);

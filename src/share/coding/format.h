@@ -30,6 +30,7 @@ struct coding_request {
 	/* A private file is compressed alone. Otherwise the size of the response would tell how
 	 * much it has in common with the others. */
 	bool is_private[CODING_FILES_MAX];
+	uint64_t link; /* its speed in bytes per second, from a header; 0: not known */
 
 	/* In the body, these come after the fixed-size head. Only coding_read_request() sets them.
 	 * They point into the body. */

@@ -152,6 +152,7 @@ static enum coded_state send_request(struct coded *c)
 			.post_len = (size_t)(at - c->queue),
 			.header = c->header[0] ? c->header : NULL,
 			.continues = c->plain.continues,
+			.link = choice_link_to_tell(c->conf.choice),
 			.least_rate = c->has_turn ? c->plain.least_rate : 0,
 			.upload_ms = choice_upload_ms(c->conf.choice, c->old.count),
 			.doubts_limit = c->plain.doubts_limit,

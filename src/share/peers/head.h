@@ -32,6 +32,8 @@
 #define HEAD_CODED "Dht-Coded"
 /* A request with this header is for the next part of a file, and does not count in the metrics. */
 #define HEAD_CONTINUES "Dht-Continues"
+/* In a coded request: the bytes per second that the link has carried. */
+#define HEAD_LINK "Dht-Link"
 /* With this header a request asks only for a public copy, as a dht share does for a guest. */
 #define HEAD_GUEST "Dht-Guest"
 /* With this header a provider says that its copy is private: in a 403, and in reply to HEAD. */

@@ -311,7 +311,11 @@ static bool set_headers(struct peer_request *r, const struct peer_ask *ask)
 {
 	const struct origin_hop *hop = ask->hop;
 	const struct curl_slist *given = hop && !hop->has_left ? hop->origin->headers : NULL;
+	char link[48];
 
+	snprintf(link, sizeof(link), HEAD_LINK ": %" PRIu64, ask->link);
+	if (ask->link != 0 && !add_header(r, link))
+		return false;
 	for (; given; given = given->next)
 		if (!add_header(r, given->data))
 			return false;

@@ -84,6 +84,7 @@ struct peer_ask {
 	bool closes;           /* do not keep the connection */
 	/* It continues an earlier request, so the provider does not count it in its metrics. */
 	bool continues;
+	uint64_t link; /* for HEAD_LINK; 0: none is sent */
 
 	/* For the file. */
 	uint64_t first, end;     /* the range; end 0: up to the file's end */

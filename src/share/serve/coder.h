@@ -19,7 +19,7 @@
 #include "http/http.h"
 #include "share/coding/format.h"
 
-#define CODERS_MAX  32 /* each takes about 4 MB */
+#define CODERS_MAX  32 /* each takes up to 6 MB */
 #define CODERS_EACH 8  /* per client address; a fetch with high latency uses CHOICE_LANES */
 
 /* The clients for which this machine is coding. Initialize the lock, and zero the rest. */

@@ -289,6 +289,8 @@ static void answer_coded(
 		routes_text(r, 400, "This is not a coded request. See PROTOCOL.md.\n");
 		return;
 	}
+	const char *link = http_header(r, HEAD_LINK);
+	request.link = link ? strtoull(link, NULL, 10) : 0;
 	struct bulk *b = open_files(routes, r, hash, request.lines, request.lines_len);
 	if (!b)
 		return;

@@ -556,6 +556,29 @@ static void the_work_of_far_windows_overlaps(void **)
 	assert_false(b.choice.has_paid);
 }
 
+/* After a window of 100 plain seconds, of which the link carries 10 and the old file gives 20. */
+static uint64_t link_told_after(struct bed *b, uint64_t sender_us)
+{
+	choice_coded(&b->choice, &b->file,
+		&(struct choice_window){.bytes = 100 * MB,
+			.transferred = 10 * MB,
+			.copied = 20 * MB,
+			.sender_us = sender_us,
+			.all_us = 100 * SECOND_US});
+	assert_true(b->choice.is_sampled);
+	return choice_link_to_tell(&b->choice);
+}
+
+static void only_a_sender_that_keeps_up_is_told_the_measured_link(void **)
+{
+	struct bed b = sampled_bed_of(MB, true);
+
+	assert_int_equal(choice_link_to_tell(&(struct choice){.link = MB}), 0);
+	assert_in_range(link_told_after(&b, 30 * SECOND_US), MB - 100, MB + 100);
+	assert_int_equal(link_told_after(&b, 31 * SECOND_US), 0);
+	assert_int_equal(link_told_after(&b, SECOND_US), 0);
+}
+
 static void a_starved_sender_gets_the_link_measured_at_once_and_only_once(void **)
 {
 	struct bed b = far_bed();
@@ -644,6 +667,7 @@ UNIT_MAIN()
 		cmocka_unit_test(windows_that_miss_together_are_one_trial_and_ranges_follow),
 		cmocka_unit_test(naming_rests_from_the_end_of_the_windows_that_were_under_way),
 		cmocka_unit_test(the_work_of_far_windows_overlaps),
+		cmocka_unit_test(only_a_sender_that_keeps_up_is_told_the_measured_link),
 		cmocka_unit_test(a_starved_sender_gets_the_link_measured_at_once_and_only_once),
 		cmocka_unit_test(a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss),
 		cmocka_unit_test(a_later_sample_from_far_away_is_rare_and_goes_to_ranges),

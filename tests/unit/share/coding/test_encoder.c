@@ -157,6 +157,29 @@ static struct decoded finish(struct bed *b)
 
 /* ---- Single rules ---- */
 
+/* Returns the size of the response for a text with a large vocabulary. */
+static size_t code_words(uint64_t link)
+{
+	struct bed b = bed_of(1);
+
+	fill_noise(old, SIZE, 1);
+	for (size_t at = 0; at < MIB; at += 8)
+		memcpy(fresh + at, old + 8 * (size_t)rng_below(&b.rng, SIZE / 8), 8);
+	b.request.link = link;
+	start_encoder(&b);
+	while (b.added < MIB)
+		add_bytes(&b, ENCODER_ROOM, false);
+	finish(&b);
+	return b.sent;
+}
+
+static void for_a_slow_link_it_compresses_harder(void **)
+{
+	assert_int_equal(code_words(0), code_words(125000000));
+	assert_true(code_words(5000000) < code_words(125000000));
+	assert_true(code_words(1250000) < code_words(5000000));
+}
+
 static void an_unchanged_file_is_one_copy(void **)
 {
 	struct bed b = bed_with_noise(SIZE);
@@ -383,6 +406,7 @@ static void a_response_that_ends_at_any_byte_gives_a_prefix(void **)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(for_a_slow_link_it_compresses_harder),
 		cmocka_unit_test(an_unchanged_file_is_one_copy),
 		cmocka_unit_test(an_insertion_costs_only_the_chunks_around_it),
 		cmocka_unit_test(equal_chunks_are_copied_in_the_longest_runs),

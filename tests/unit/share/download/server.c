@@ -81,6 +81,7 @@ static void take_coded_request(struct call *c, const struct peer_ask *ask)
 	assert_true(coding_read_request(ask->post, ask->post_len, true, &request));
 	assert_true(request.end <= server.size);
 	server.names += ask->post_len;
+	server.told_link = ask->link;
 	for (uint64_t sent = server.cold; sent < ask->post_len; sent = 2 * sent + server.cold)
 		c->trips++;
 	if (count_coders() >= server.coders) {

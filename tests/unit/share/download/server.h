@@ -56,6 +56,7 @@ extern struct server {
 	bool is_over_quota;
 	unsigned requests, rests, ranges, windows, refusals;
 	unsigned peak, peak_coders; /* at a time */
+	uint64_t told_link;         /* in the last coded request */
 	uint64_t sent, names;       /* bytes in each direction */
 } server;
 

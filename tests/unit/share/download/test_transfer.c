@@ -304,6 +304,17 @@ static void a_near_machine_sends_a_delta_or_compresses_on_one_connection(void **
 	assert_int_equal(server.peak, 1);
 }
 
+static void the_sender_is_told_the_speed_of_the_link(void **)
+{
+	for (uint64_t rate = 2000000; rate <= 50000000; rate *= 5) {
+		offer(NEAR);
+		make_text(0, LARGE);
+		server.link = server.each = rate * server.trip_ms / 1000;
+		assert_true(load(FROM_SHARE));
+		assert_in_range(server.told_link, rate / 2, rate * 2);
+	}
+}
+
 static void under_a_rate_limit_a_far_delta_has_one_connection(void **)
 {
 	for (int is_own = 0; is_own <= 1; is_own++) {
@@ -508,6 +519,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_fallback_does_not_empty_large_buffers),
 		cmocka_unit_test(only_a_share_with_the_whole_file_gets_all_connections_at_once),
 		cmocka_unit_test(a_near_machine_sends_a_delta_or_compresses_on_one_connection),
+		cmocka_unit_test(the_sender_is_told_the_speed_of_the_link),
 		cmocka_unit_test(under_a_rate_limit_a_far_delta_has_one_connection),
 		cmocka_unit_test(an_update_is_a_delta_from_far_away_and_through_a_queue),
 		cmocka_unit_test(windows_that_may_finish_waste_nothing),
