@@ -87,6 +87,7 @@ static void free_lists(struct assembly *a)
 	sums_free(&a->mounts);
 	free(a->verified);
 	a->verified = NULL;
+	assemble_end_fetcher(a);
 }
 
 /* ---- A new folder ---- */
@@ -245,7 +246,7 @@ static int restore_list(const struct assembly *of, const struct record *r)
 	else if (utimensat(s->releases, a.list, (struct timespec[2]){}, 0) != 0 ||
 		 renameat(s->releases, a.list, s->releases, mark.text) != 0)
 		file_fault(&a, errno);
-	sums_free(&a.sums);
+	free_lists(&a);
 	return a.fault->status;
 }
 

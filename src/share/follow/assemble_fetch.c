@@ -15,12 +15,34 @@ static int lock_folder(const struct assembly *a, struct fetcher *f, struct dest_
 	return error ? fetcher_folder_fault(f, folder, error) : fetcher_lock(f, folder, true);
 }
 
-static void end_fetcher(const struct assembly *a, struct fetcher *f)
+/* The files go on with the fetcher of their list, because it has connections to the providers. */
+static int begin_fetcher(struct assembly *a, const uint8_t list[static 32])
 {
+	struct session *s = a->conf->session;
+
+	s->console.fault = (struct fault){};
+	if (a->fetcher) {
+		a->fetcher->fetch.passing.list = list;
+		a->fetcher->await.left_ms = a->conf->fetch.wait_ms;
+		return 0;
+	}
+	a->fetcher = malloc(sizeof(*a->fetcher));
+	return a->fetcher ? fetcher_init(a->fetcher, s, &a->conf->fetch, list)
+	                  : fault_no_memory(&s->console.fault);
+}
+
+void assemble_end_fetcher(struct assembly *a)
+{
+	struct fetcher *f = a->fetcher;
+
+	if (!f)
+		return;
 	a->result->bytes += f->bytes;
 	a->result->transferred += f->fetch.download.transferred;
 	no_delta_add(&a->result->no_delta, download_no_delta(&f->fetch.download));
 	fetcher_fini(f);
+	free(f);
+	a->fetcher = NULL;
 }
 
 /* Makes the session's error that of the job. */
@@ -49,23 +71,23 @@ static int open_current_list(void *exposure, const void *assemble_conf)
 
 int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int to)
 {
-	struct session *s = a->conf->session;
 	struct dest_folder folder = DEST_FOLDER_CLOSED;
 	struct list_file list;
-	struct fetcher f;
+	int status = begin_fetcher(a, sha256);
+	struct fetcher *f = a->fetcher;
 
-	s->console.fault = (struct fault){};
 	list_file_init(&list, sha256);
-	if (a->conf->current.sequence != 0)
-		list.old = (struct old_file){open_current_list, &f.fetch.exposure, .file = a->conf};
-	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && lock_folder(a, &f, &folder) == 0 &&
-		list_file_get(&list, &f, &folder, NULL) == 0) {
+	if (status == 0 && a->conf->current.sequence != 0)
+		list.old = (struct old_file){
+			open_current_list, &f->fetch.exposure, .file = a->conf};
+	if (status == 0 && lock_folder(a, f, &folder) == 0 &&
+		list_file_get(&list, f, &folder, NULL) == 0) {
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){});
 		/* The next machine of the line needs the download. PRUNE_FINISH removes it. */
 		if (error == 0)
 			list_file_keep(&list);
 		else
-			fetcher_folder_fault(&f, &folder, error);
+			fetcher_folder_fault(f, &folder, error);
 		if (error == 0 && list.sums.is_index) {
 			a->sums = list.sums;
 			list.sums = (struct sums){};
@@ -73,7 +95,10 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 	}
 	list_file_fini(&list);
 	dest_folder_close(&folder);
-	end_fetcher(a, &f);
+	if (a->conf->session->console.fault.status != 0)
+		assemble_end_fetcher(a);
+	else
+		fetcher_save_hashes(f); /* links.h uses the cache next */
 	return take_fault(a);
 }
 
@@ -106,12 +131,10 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 	dest_folder_close(&current_folder);
 }
 
-int assemble_fetch_files(const struct assembly *a, bool is_closed)
+int assemble_fetch_files(struct assembly *a, bool is_closed)
 {
-	struct session *s = a->conf->session;
 	struct sums sums = a->sums;
 	uint8_t sha256[32];
-	struct fetcher f;
 
 	sums.entries = calloc(a->sums.count + 1, sizeof(*sums.entries));
 	if (!sums.entries || !list_file_hash(&a->sums, sha256)) {
@@ -126,10 +149,9 @@ int assemble_fetch_files(const struct assembly *a, bool is_closed)
 			sums.entries[sums.count++] = e;
 	}
 	sums.top = SUMS_PUBLIC;
-	s->console.fault = (struct fault){};
-	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && sums.count > 0)
-		update_folder(a, &f, &sums, sha256);
-	end_fetcher(a, &f);
+	if (begin_fetcher(a, sha256) == 0 && sums.count > 0)
+		update_folder(a, a->fetcher, &sums, sha256);
+	assemble_end_fetcher(a);
 	free(sums.entries);
 	return take_fault(a);
 }

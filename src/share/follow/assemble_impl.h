@@ -22,6 +22,7 @@ struct assembly {
 	 * hash the cache has confirmed. The array is set only while the release is downloaded to a
 	 * local disk. */
 	struct stamp *verified;
+	struct fetcher *fetcher; /* from the list's download until that of the files; or NULL */
 	bool is_arriving;
 	bool is_new; /* this try has made the folder, so it has nothing from earlier downloads */
 };
@@ -29,7 +30,7 @@ struct assembly {
 /* For modes.h: a file that only the follower and dht share may read, whatever its size. */
 static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .access = SUMS_OWNER};
 
-/* ---- assemble_fetch.c; both return 0, or the exit status of the error ---- */
+/* ---- assemble_fetch.c; an int is 0, or the exit status of the error ---- */
 
 /* Downloads the list with this hash, and copies it into an open file. If it is in the format of
  * dht index, it becomes a->sums too. */
@@ -38,7 +39,10 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 /* Downloads the entries of the list that are missing or wrong in the folder, except for those that
  * a->mounts hide. It changes no mode. is_closed: no other user except dht share can enter the
  * folder, so private files are created with the modes of public ones. */
-int assemble_fetch_files(const struct assembly *a, bool is_closed);
+int assemble_fetch_files(struct assembly *a, bool is_closed);
+
+/* Ends a->fetcher, if there is one, and adds its figures to the result. */
+void assemble_end_fetcher(struct assembly *a);
 
 /* ---- assemble_linked.c ---- */
 

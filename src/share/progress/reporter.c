@@ -259,8 +259,6 @@ void reporter_free(struct reporter *r)
 	pthread_cond_signal(&r->stop);
 	pthread_mutex_unlock(&r->lock);
 	pthread_join(r->thread, NULL);
-	if (r->is_stalled)
-		*r->is_stalled = false;
 	discard(r);
 }
 
@@ -336,6 +334,8 @@ void reporter_end(
 	r->failure[0] = r->waits[0] = '\0';
 	if (is_asked_for)
 		r->source[0] = '\0';
+	if (is_asked_for && r->is_stalled)
+		*r->is_stalled = false;
 	report.state = f->status != 0 ? REPORT_FAILED : REPORT_COMPLETE;
 	snprintf(report.reason, sizeof(report.reason), "%.*s", REPORT_REASON_MAX - 1,
 		f->status != 0 ? f->message : r->why);
