@@ -8,6 +8,10 @@
  *
  * A file that the upstream machine does not have comes from a provider. A download that loses its
  * position goes on with a line for each large file.
+ *
+ * If the head is far away, the download hurries: it takes for granted that the head has the next
+ * file, and gets the table of pieces only if the file turns out to be wrong. That saves two round
+ * trips for each file. If such a transfer fails, this file and all later ones go the usual way.
  */
 #ifndef DHT_SHARE_DOWNLOAD_RELEASE_H
 #define DHT_SHARE_DOWNLOAD_RELEASE_H

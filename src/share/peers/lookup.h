@@ -101,6 +101,7 @@ struct lookup_wish {
 	/* A provider to ask in any case; port 0: none. If it has the file, the query does not wait
 	 * long for the directory, and succeeds even if the directory fails. */
 	struct addr known;
+	const struct lookup_answer *assumed; /* replaces the proof of `known`; may be NULL */
 };
 
 /* Runs a query, and blocks until it is answered. Returns 0, or the enum dht_error of a failed

@@ -374,7 +374,12 @@ static void check_known(struct search *s, const struct lookup_wish *wish)
 	if (wish->known.port == 0 || is_excepted(s, &wish->known))
 		return;
 	s->known = wish->known;
-	(void)start_check(s, &s->known, neighbours_near_first(&s->known, 1) == 1);
+	if (wish->assumed) {
+		s->answer = *wish->assumed;
+		s->due_ms = clock_ms() + s->lookup->patience_ms / GRACE;
+	} else {
+		(void)start_check(s, &s->known, neighbours_near_first(&s->known, 1) == 1);
+	}
 }
 
 static struct search *new_search(struct lookup *lookup, const struct question *q)

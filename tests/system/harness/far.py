@@ -13,7 +13,7 @@ class Ends:
 
     def connect(self, seconds):
         """seconds: each way. The dht server is at the far end."""
-        link = network.FarLink([f"{self.THERE}/24", f"{self.HERE}/24"], seconds)
+        link = self.link = network.FarLink([f"{self.THERE}/24", f"{self.HERE}/24"], seconds)
         self.addCleanup(link.end)
         self.there, self.here = link.spaces
         self.other_server({"listen": {"address": self.THERE}}, starter=self.there.starter)

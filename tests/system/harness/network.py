@@ -112,10 +112,11 @@ class Own(Space):
 
 class Delay:
     """Two devices, each given as (namespace, name). What one sends arrives at the other after so
-    many seconds. Not every kernel has netem. With IFF_VNET_HDR, packets of 64 KiB pass whole."""
+    many seconds. Not every kernel has netem. With IFF_VNET_HDR, packets of 64 KiB pass whole.
+    A test may set `tap`, which gets each packet and returns the one to deliver."""
 
     def __init__(self, devices, seconds, flags):
-        self.is_up = True
+        self.is_up, self.tap = True, lambda packet: packet
         self.ends = [space.call(os.open, "/dev/net/tun", os.O_RDWR) for space, _ in devices]
         for end, (_, name) in zip(self.ends, devices):
             fcntl.ioctl(end, TUNSETIFF, struct.pack("16sH22x", name.encode(), flags | IFF_NO_PI))
@@ -132,7 +133,8 @@ class Delay:
         while self.is_up:
             wait = max(0, packets[0][0] - time.monotonic()) if packets else seconds
             for end in select.select(self.ends, [], [], wait)[0]:
-                packets.append((time.monotonic() + seconds, other[end], os.read(end, 70000)))
+                packet = self.tap(os.read(end, 70000))
+                packets.append((time.monotonic() + seconds, other[end], packet))
             while packets and packets[0][0] <= time.monotonic():
                 os.write(*packets.popleft()[1:])
 

@@ -7,13 +7,12 @@ import re
 import far
 import lab
 import seeded
-from file_lists import fill, sha
+from file_lists import contents, fill, sha
 from machines import MachinesTest
+from piece_table import PIECE
 
 
-class Far(far.Ends, MachinesTest):
-    SIZE = 20 << 20
-
+class FarTest(far.Ends, MachinesTest):
     def result_of(self, *words):
         fetch = self.inside(self.here, "fetch", *words, "--wait", "1m", "--output", "json",
                             program=lab.patient())
@@ -25,6 +24,10 @@ class Far(far.Ends, MachinesTest):
         """How many this end has opened."""
         rows = re.findall("^Tcp: (.*)", self.here.run("cat", "/proc/net/snmp"), re.M)
         return int(dict(zip(*map(str.split, rows)))["ActiveOpens"])
+
+
+class Far(FarTest):
+    SIZE = 20 << 20
 
     def test_an_update_is_a_delta(self):
         self.addCleanup(os.umask, os.umask(0o022))
@@ -63,6 +66,98 @@ class Far(far.Ends, MachinesTest):
         self.inside(self.here, "fetch", sha(data), "--wait", "1m", "--limit-rate", "10K", "-o",
                     self.share(self.here, "here", *key) / "file")
         lab.wait_for(has_place, "it is in the line")
+
+
+class Releases(FarTest):
+    """The files of a list, from a head that is 24 ms away."""
+    SIZE = 3 * PIECE
+
+    def setUp(self):
+        super().setUp()
+        self.addCleanup(os.umask, os.umask(0o022))
+        self.connect(0.012)
+        self.source, self.got = self.share(self.there, "there"), self.folder / "got"
+        self.requests, self.marks, self.link.tap = [], [], self.tap
+
+    def tap(self, packet):
+        """Notes the requests, and damages the first packet that has one of the marks. Swapping two
+        words leaves TCP's checksum right."""
+        self.requests += re.findall(rb"(?:GET|HEAD|POST) /[\w/-]+", packet)
+        for mark in self.marks:
+            if mark in packet:
+                self.marks = []
+                return packet.replace(mark, mark[2:4] + mark[:2] + mark[4:])
+        return packet
+
+    def damage(self, data, at):
+        """Either of two places will do, because one may lie at the end of a packet."""
+        self.marks = [data[start:start + 8] for start in (at, at + 100)]
+
+    def await_announced(self, *hashes):
+        for one in hashes:
+            lab.wait_for(lambda one=one: self.inside(self.there, "get", one).wait() == 0,
+                         "it is announced")
+
+    def index(self, files):
+        fill(self.source, files)
+        lab.dht("index", self.source)
+        self.list = sha((self.source / "SHA256SUMS").read_bytes())
+        self.await_announced(self.list, *map(sha, files.values()))
+
+    def fetch_list(self, status=0):
+        """Returns its messages."""
+        fetch = self.inside(self.here, "fetch", "--list", self.list, "-o", self.got,
+                            program=lab.patient())
+        notes = fetch.communicate(timeout=lab.PATIENCE)[1]
+        self.assertEqual(fetch.returncode, status, notes)
+        self.assertTrue(status != 0 or contents(self.got) == contents(self.source))
+        return notes
+
+    def asked(self, data):
+        """The methods and routes of the requests for a file."""
+        end = "/" + sha(data)
+        return {one.removesuffix(end) for one in map(bytes.decode, self.requests) if end in one}
+
+    def test_a_file_needs_neither_a_proof_nor_its_table(self):
+        self.index({"large": self.data})
+        self.fetch_list()
+        self.assertIn("GET /sha256", self.asked(self.data))
+        self.assertFalse(self.asked(self.data) & {"HEAD /sha256", "GET /v1/pieces"})
+
+    def test_only_a_damaged_piece_comes_again(self):
+        later = seeded.data(2 * PIECE)
+        self.index({"a": self.data, "b": later})
+        self.damage(self.data, PIECE + PIECE // 2)
+        notes = self.fetch_list()
+        self.assertIn(f"bytes {PIECE}-{2 * PIECE - 1} from {self.THERE}:8480 were damaged:", notes)
+        self.assertNotIn("wrong bytes", notes)
+        self.assertLessEqual({"HEAD /sha256", "GET /v1/pieces"}, self.asked(later))
+
+    def test_a_damaged_file_without_pieces_comes_again(self):
+        data = self.data[:PIECE + PIECE // 2]
+        self.index({"large": data})
+        self.damage(data, PIECE)
+        self.fetch_list()
+        self.assertEqual(self.marks, [])
+
+    def test_a_file_that_the_head_lacks_is_reported_as_missing(self):
+        self.index({"large": self.data})
+        (self.source / "large").unlink()
+        lab.wait_for(lambda: self.inside(self.there, "get", sha(self.data)).wait() != 0,
+                     "it is withdrawn")
+        self.assertIn("nobody has", self.fetch_list(status=7))
+
+    def test_a_follower_keeps_its_connections_from_the_list_to_the_files(self):
+        """One is for the record, one for the lookups, and one for the join and the downloads."""
+        data = self.data[:100_000]
+        fill(self.source, {"app/file": data})
+        publish = self.inside(self.there, "publish", "app", self.source / "app")
+        channel = publish.communicate(timeout=lab.PATIENCE)[0].strip()
+        self.await_announced(sha(data), sha((self.source / "app/.dht-published").read_bytes()))
+        self.ends(self.inside(self.here, "follow", channel, self.got, "--once",
+                              program=lab.patient()))
+        self.assertIn(b"POST /v1/line", b"".join(self.requests))
+        self.assertEqual(self.connections(), 3)
 
 
 if __name__ == "__main__":

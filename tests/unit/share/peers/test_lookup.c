@@ -343,6 +343,23 @@ static void a_known_provider_does_not_hide_those_of_a_slow_directory(void **)
 	stop(&s);
 }
 
+static void an_assumed_provider_is_not_asked_and_hides_no_other(void **)
+{
+	static const char *const answers[] = {NULL, "HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
+	struct lookup_answer assumed = {1, .sizes = {7}};
+	struct lookup_wish wish = {.sha256 = (const uint8_t[32]){1}, .assumed = &assumed};
+	struct scene s;
+
+	start(&s, answers, 2, "127.8.1.0/24", 10 * SLOW_MS);
+	assert_int_equal(addr_parse("127.8.1.1", ntohs(s.at[0].sin_port), &wish.known), 0);
+	assumed.providers[0] = wish.known;
+	assert_int_equal(lookup_wait(s.lookup, &wish, &s.answer), 0);
+	assert_int_equal(s.answer.count, 2);
+	assert_true(addrs_contain(s.answer.providers, 2, &wish.known));
+	assert_int_equal(s.places[0].asked, 0);
+	stop(&s);
+}
+
 static void a_silent_server_is_left_for_the_next(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
@@ -417,6 +434,7 @@ UNIT_MAIN()
 		cmocka_unit_test(open_questions_are_cancelled),
 		cmocka_unit_test(nobody_waits_for_a_silent_directory),
 		cmocka_unit_test(a_known_provider_does_not_hide_those_of_a_slow_directory),
+		cmocka_unit_test(an_assumed_provider_is_not_asked_and_hides_no_other),
 		cmocka_unit_test(a_silent_server_is_left_for_the_next),
 		cmocka_unit_test(the_directory_can_be_asked_and_told),
 	};
