@@ -92,7 +92,7 @@ HEADLINES: list[tuple[str, str, list[str], str | Callable[..., str]]] = [
      ["60 s: 4 wide racks, one dead, one half uplink, key +15"],
      "{0[0]} times as long as one download (the median of nine rollouts; the worst: {0[5]})"),
     ("an update of Node.js to 4 machines, at 40 Mbit/s", "bench-updates",
-     [r"node, with a share key \|"],
+     [r"node(?= (?:\| [\d.]+ ){3}\| 4 \|)"],
      "{0[4]} s; rsync -z needs {0[1]} s for one"),
 ]
 

@@ -3,11 +3,13 @@
 """What compression and deltas gain, and what they cost. It needs root, rsync, time and npm.
 
 pairs    a channel goes from one real version to the next, beside rsync -z to one machine
-key      the same for the pair node, with a share key
+plain    the same for the pair node, without the share key that all other cases have
 far      the pairs node and npm, from an origin that is 50 ms away
 crowded  the pair jar, while other traffic fills the origin's link
 first    the pair npm, to machines that have nothing yet
+slow     the same at 10 Mbit/s, to 1 follower
 line     the pair node at 10 Mbit/s, to 1 follower and to 16
+tiny     a change of nine bytes to 16 followers, and its rollback
 list     the bytes for one changed file among many, beside the size of their list
 random   a large file at 1 Gbit/s, all of whose random bytes have changed
 header   the same, but only its header has changed
@@ -15,10 +17,11 @@ busy     the same with new text, while other programs keep the sender's CPUs bus
 far_random, far_header, far_busy    those three, from 50 ms away
 memory   the peak memory for the delta of a file that is ten times as large; it is on the disk
 
-CASE:NAME selects one pair for one of the first six.
+CASE:NAME selects one pair for one of the first seven.
 """
 import argparse
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -44,18 +47,24 @@ FOLLOWERS, MBIT = 4, 40
 LINE_FOLLOWERS, LINE_MBIT = 16, 10
 FAST_MBIT = 1000
 FAR_MS = 50
-DEFAULT_PAIRS = {"key": "node", "far": "n*", "crowded": "jar", "first": "npm", "line": "node"}
+TINY_FOLLOWERS, TINY_MBIT, TINY_ROUNDS = 16, 5, 3  # so many times --rounds
+DEFAULT_PAIRS = {"plain": "node", "far": "n*", "crowded": "jar", "first": "npm", "slow": "npm",
+                 "line": "node"}
+COUNTS = {"pairs": (1, FOLLOWERS), "slow": (1,), "line": (1, LINE_FOLLOWERS)}
 STREAMS = 2  # of other traffic
 Row = list[object]
 
 UPDATES = f"""The machines are network namespaces on one host, with their files in tmpfs. Links have
-{MBIT} Mbit/s, unless the row names a speed. rsync updates one machine from a daemon, with
+{MBIT} Mbit/s, unless the row names a speed. dht encrypts with a share key, as it does by default,
+in all tables of this section. rsync does not encrypt. It updates one machine from a daemon, with
 `TCP_NODELAY` at both ends, and `-az --zc=zstd --delete`; unchanged files keep their times. dht's
 time is that of `dht publish --wait`, and the publisher no longer has the old version. The bytes are
 all that leave or enter the origin, with headers, lists and announcements. The last column has the
 most that enters any follower. Other traffic is {STREAMS} endless TCP streams from the origin to a
-further machine; that row counts only the bytes that enter a receiver. Each figure is from one
-run."""
+further machine; that row counts only the bytes that enter a receiver. Before each run, the
+receivers go back to the old version, and each changed file gets a new last line, so that no machine
+has it already."""
+TINY = f"""`dht publish --wait` of a release with one file, in tmpfs, at {TINY_MBIT} Mbit/s."""
 LIST = """A channel with one follower. The bytes are all that the two machines send to each other
 during `dht publish --wait`, with headers. Their traffic with dhtd is beside that."""
 FAST = f"""`dht fetch -o` replaces a shared file at {FAST_MBIT} Mbit/s, in tmpfs. The ratio is to
@@ -85,21 +94,36 @@ def measure(machines: Sequence[Host],
 # ---- Channels ----
 
 class Channel:
-    """An origin that publishes its folder `top`, and its followers."""
+    """An origin that publishes its folder `top`, and its followers. `variables` select their
+    build."""
 
-    def __init__(self, bed: Bench, followers: int, is_far: bool = False) -> None:
+    def __init__(self, bed: Bench, followers: int, variables: dict[str, str],
+                 is_far: bool = False) -> None:
         self.followers = bed.machines(followers)
-        rack = links.Rack(bed, 0, FAST_MBIT, FAR_MS) if is_far else None
+        rack = links.Rack(bed, bed.count, FAST_MBIT, FAR_MS) if is_far else None
         self.origin = Host(bed, bed.count, rack)
+        bed.count += 1
         self.machines = [self.origin, *self.followers]
+        for machine in self.machines:
+            machine.variables.update(variables)
         self.top = self.origin.shared / "app"
         self.top.mkdir()
-        (self.top / "version").write_text("1")
+        (self.top / "version").write_text(self.origin.name)
+        self.changed: list[pathlib.Path] = []
 
     def overwrite(self, source: pathlib.Path) -> None:
         """Unchanged files keep their times."""
-        run(self.origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX",
-            "--checksum", "--delete", "--exclude=.dht-*", f"{source}/", self.top)
+        names = run(self.origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX",
+                    "--checksum", "--delete", "--exclude=.dht-*", "--exclude=/version",
+                    "--out-format=%i %n", f"{source}/", self.top).output
+        self.changed = [self.top / name for name in re.findall(r"^>f\S+ (.*)", names, re.M)]
+
+    def stamp(self) -> None:
+        """Makes the changed files differ from all copies, also from those of another channel."""
+        line = f"\n{os.urandom(4).hex()}\n"
+        for path in self.changed:
+            with open(path, "a") as file:
+                file.write(line)
 
     def start(self) -> None:
         """Brings the first release to all followers."""
@@ -108,11 +132,15 @@ class Channel:
         for machine in self.followers:
             machine.start("follow", name, "files/app")
         self.publish()
-        settle()
 
-    def publish(self) -> None:
-        run(self.origin, "dht-share", "publish", "app", self.top, "--wait", "14m", "--expect",
-            len(self.followers))
+    def publish(self, what: str = "files/app") -> None:
+        process = self.origin.start("publish", "app", what, "--wait", "14m", "--expect",
+                                    len(self.followers))
+        if process.wait() != 0:
+            raise SystemExit(f"dht publish has failed: {process.said()[-999:]}")
+
+    def roll_back(self) -> None:
+        self.publish("--rollback")
 
     def check(self, *more: pathlib.Path) -> None:
         """Compares the followers' files, and those in more folders, with the origin's."""
@@ -121,8 +149,21 @@ class Channel:
                 f"{copy}/")
 
 
+def builds(args: argparse.Namespace) -> list[dict[str, str]]:
+    """The variables that select this build, and the one that it takes turns with."""
+    return [{}, *([links.variables_for(args.against, "against")] if args.against else [])]
+
+
+def compare(title: str, args: argparse.Namespace, own: Sequence[float],
+            other: Sequence[float]) -> None:
+    """Prints the times of both builds to standard error, so that they stay out of RESULTS.md."""
+    times = (" ".join(f"{one:.3f}" for one in rounds) for rounds in (own, other))
+    print(f"{title}: {results.ratio(own, other)} times as long as commit "
+          f"{results.commit_of(args.against)}: {' s beside '.join(times)} s", file=sys.stderr)
+
+
 def start_other_traffic(origin: Host) -> None:
-    sink = Host(origin.bed, origin.bed.count + 1)
+    sink, = origin.bed.machines(1)
     for port in range(9001, 9001 + STREAMS):
         with sink.space.socket() as listener, origin.space.socket() as sender:
             listener.bind((sink.ip, port))
@@ -134,49 +175,85 @@ def start_other_traffic(origin: Host) -> None:
 
 
 def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers: str) -> Row:
-    if case == "key":
-        bed.make_key()
-    channel = Channel(bed, int(followers), is_far=case == "far")
-    origin, other = channel.machines[:2]
-    if case != "first":
-        channel.overwrite(args.pairs / pair / "old")
-    run(other, "cp", "-a", channel.top, "copy")
+    is_slow = case in ("slow", "line")
+    channels = [Channel(bed, int(followers), one, is_far=case == "far") for one in builds(args)]
+    own = channels[0]
+    origin, other = own.machines[:2]
+    for channel in channels:
+        if case not in ("first", "slow"):
+            channel.overwrite(args.pairs / pair / "old")
+        run(channel.followers[0], "cp", "-a", channel.top, "old")
+        channel.start()
+        set_links(channel.machines, LINE_MBIT if is_slow else MBIT)
+        channel.overwrite(args.pairs / pair / "new")
+        if case == "crowded":
+            start_other_traffic(channel.origin)
     origin.start_rsync_daemon()
-    channel.start()
-    set_links(channel.machines, LINE_MBIT if case == "line" else MBIT)
-    channel.overwrite(args.pairs / pair / "new")
-    size = sum(path.lstat().st_size for path in channel.top.rglob("*") if path.is_file())
-    time.sleep(3)  # dht share hashes a file when that has been quiet for a while
+    size = sum(path.lstat().st_size for path in own.top.rglob("*") if path.is_file())
 
     def rsync() -> None:
         run(other, *RSYNC, "-az", "--zc=zstd", "--delete", "--exclude=.dht-*",
             f"{origin.ip}::files/app/", "copy")
 
-    cells = []
-    if case == "crowded":
-        start_other_traffic(origin)
-    for job, copies in ((rsync, 1), (channel.publish, len(channel.followers))):
-        settle()
-        links.warm_memory(size * copies)
-        seconds, received, sent = measure(channel.machines, job)
-        traffic = max(received[1:]) if case == "crowded" else received[0] + sent[0]
-        cells += [f"{seconds:.1f}", f"{traffic / MB:.2f}"]
-    channel.check(other.home / "copy")
-    remark = {"pairs": "", "key": ", with a share key", "first": ", as a first release",
-              "crowded": ", beside other traffic", "far": f", from {FAR_MS} ms away",
-              "line": f", at {LINE_MBIT} Mbit/s"}[case]
-    return [pair + remark, f"{size / MB:.0f}", *cells[:2], followers, *cells[2:],
-            f"{max(received[1:]) / MB:.2f}"]
+    turns = [(own, rsync), *((channel, channel.publish) for channel in channels)]
+    found: list[list[tuple[float, int, int]]] = [[] for _ in turns]
+    for number in range(args.slow_rounds if is_slow else args.rounds):
+        run(other, "sh", "-ec", "rm -rf copy; cp -al old copy")
+        for channel in channels:
+            if number > 0:
+                channel.roll_back()
+            channel.stamp()
+        time.sleep(3)  # dht share hashes a file when that has been quiet for a while
+        for (channel, job), rounds in zip(turns, found):
+            settle()
+            links.warm_memory(size * (1 if job is rsync else len(channel.followers)))
+            seconds, received, sent = measure(channel.machines, job)
+            most = max(received[1:])
+            rounds.append((seconds, most if case == "crowded" else received[0] + sent[0], most))
+    for channel in channels:
+        channel.check(*[other.home / "copy"] * (channel is own))
+    title = pair + {"pairs": "", "plain": ", without a share key", "first": ", as a first release",
+                    "slow": f", as a first release at {LINE_MBIT} Mbit/s",
+                    "crowded": ", beside other traffic", "far": f", from {FAR_MS} ms away",
+                    "line": f", at {LINE_MBIT} Mbit/s"}[case]
+    peer, dht, *against = ([statistics.median(one) for one in zip(*rounds)] for rounds in found)
+    if against:
+        compare(title, args, *([seconds for seconds, *_ in rounds] for rounds in found[1:]))
+        print(f"{title}: {dht[1] / peer[1]:.3f} times rsync's bytes, beside "
+              f"{against[0][1] / peer[1]:.3f}", file=sys.stderr)
+    return [title, f"{size / MB:.0f}", f"{peer[0]:.1f}", f"{peer[1] / MB:.2f}", followers,
+            f"{dht[0]:.1f}", f"{dht[1] / MB:.2f}", f"{dht[2] / MB:.2f}"]
+
+
+def tiny(bed: Bench, args: argparse.Namespace, _: str) -> Row:
+    channels = [Channel(bed, TINY_FOLLOWERS, one) for one in builds(args)]
+    for channel in channels:
+        channel.start()
+        set_links(channel.machines, TINY_MBIT)
+    settle()
+    titles = {"a change of nine bytes": Channel.publish, "its rollback": Channel.roll_back}
+    found: dict[str, list[list[float]]] = {title: [[] for _ in channels] for title in titles}
+    for _round in range(TINY_ROUNDS * args.rounds):
+        for number, channel in enumerate(channels):
+            (channel.top / "version").write_bytes(os.urandom(9))
+            for title, job in titles.items():
+                time.sleep(0.3)  # the followers delete their oldest release
+                found[title][number].append(measure([], functools.partial(job, channel))[0])
+    if args.against:
+        for title, times in found.items():
+            compare(title, args, *times)
+    return [TINY_FOLLOWERS, *(f"{1000 * statistics.median(own):.0f}" for own, *_ in found.values())]
 
 
 def one_of_many(bed: Bench, args: argparse.Namespace, _: str) -> Row:
-    channel = Channel(bed, 1)
+    channel = Channel(bed, 1, {})
     paths = [channel.top / f"part-{number // 50}/module-{number}.js"
              for number in range(args.files - 1)]
     for path in paths:
         path.parent.mkdir(exist_ok=True)
         path.write_bytes(os.urandom(32))
     channel.start()
+    settle()
     set_links(channel.machines, MBIT)
     paths[len(paths) // 2].write_bytes(os.urandom(32))
     received, sent = measure([bed.server, *channel.machines], channel.publish)[1:]
@@ -251,9 +328,8 @@ def fast(bed: Bench, args: argparse.Namespace, word: str) -> Row:
     old, new = pathlib.Path("old"), pathlib.Path("old" if case == "header" else "new")
     for path in {old, new}:
         write_random(path, bed.size, is_text=case == "busy")
-    old_hash, transfers = links.hash_of(old), [Transfer(bed, new, {}, is_far)]
-    if args.against:
-        transfers.append(Transfer(bed, new, links.variables_for(args.against, "against"), is_far))
+    old_hash = links.hash_of(old)
+    transfers = [Transfer(bed, new, one, is_far) for one in builds(args)]
     bed.share([machine for one in transfers for machine in one.machines])
     found: dict[Transfer, list[tuple[float, int]]] = {one: [] for one in transfers}
     for one in transfers * args.rounds:
@@ -266,9 +342,7 @@ def fast(bed: Bench, args: argparse.Namespace, word: str) -> Row:
         raise SystemExit(f"{case}: the file has wrong contents")
     seconds, size = map(statistics.median, zip(*found[transfers[0]]))
     if args.against:
-        own, other = ([round(one, 2) for one, _ in rounds] for rounds in found.values())
-        print(f"{word}: {seconds / statistics.median(other):.2f} times as long as commit "
-              f"{results.commit_of(args.against)}: {own} s beside {other} s", file=sys.stderr)
+        compare(word, args, *([one for one, _ in rounds] for rounds in found.values()))
     title = {"random": "random bytes, all changed", "header": "random bytes, a changed header",
              "busy": "text, all changed, from a busy sender"}[case]
     title += f", {FAR_MS} ms away" if is_far else ""
@@ -293,12 +367,14 @@ def memory(bed: Bench, *_: object) -> Row:
 # ---- The tables ----
 
 CASES: dict[str, Callable[..., Row]] = {
-    "pairs": update, "key": update, "far": update, "crowded": update, "first": update,
-    "line": update, "list": one_of_many, "random": fast, "header": fast, "busy": fast,
-    "far_random": fast, "far_header": fast, "far_busy": fast, "memory": memory}
+    "pairs": update, "plain": update, "far": update, "crowded": update, "first": update,
+    "slow": update, "line": update, "tiny": tiny, "list": one_of_many, "random": fast,
+    "header": fast, "busy": fast, "far_random": fast, "far_header": fast, "far_busy": fast,
+    "memory": memory}
 TITLES = {
     update: ["a real update", "size, MB", "rsync to one, s", "MB", "followers", "dht to all, s",
              "MB", "into one, MB"],
+    tiny: ["followers", "a change of nine bytes, ms", "its rollback, ms"],
     one_of_many: ["one changed file of", "the list, kB", "transferred, kB", "% of the list",
                   "with dhtd, kB"],
     fast: ["an update on a fast link", "transferred, MB", "s", "ratio"],
@@ -319,26 +395,18 @@ def rows_of(word: str, folder: pathlib.Path) -> list[str]:
     names = sorted(path.parent.name for path in folder.glob(f"{pair}/new"))
     if not names:
         print(f"SKIP: {word}: there is no {folder}/{pair}/new", file=sys.stderr)
-    counts = (1, LINE_FOLLOWERS) if case == "line" else (FOLLOWERS,)
+    counts = COUNTS.get(case, (FOLLOWERS,))
     return [f"{case}:{name}:{count}" for name in names for count in counts]
 
 
 def run_row(word: str, args: argparse.Namespace) -> Row:
     """Each row has a bed of its own."""
-    options = [f"--{name}={value}" for name, value in vars(args).items()
+    options = [f"--{name.replace('_', '-')}={value}" for name, value in vars(args).items()
                if value and name != "cases"]
     with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
         return list(json.loads(subprocess.check_output(links.isolated(
             [sys.executable, "-B", str(HERE / "updates.py"), f"--inside={word}", *options]),
             cwd=folder)))
-
-
-def compared_row(word: str, args: argparse.Namespace) -> Row:
-    """The other build's row goes to standard error. For the large file, fast() compares them."""
-    if args.against and function_of(word) is update:
-        other = run_row(word, argparse.Namespace(**{**vars(args), "build": args.against}))
-        print(f"commit {results.commit_of(args.against)}", *other, sep=" | ", file=sys.stderr)
-    return run_row(word, args)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -351,11 +419,12 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--pairs", type=folder, metavar="FOLDER",
                         help="with NAME/old and NAME/new, in place of downloads into the build")
     parser.add_argument("--gigabytes", type=float, default=1, help="of the large file")
-    parser.add_argument("--rounds", type=int, default=5, help="for the large file")
+    parser.add_argument("--rounds", type=int, default=5, help="for each median")
+    parser.add_argument("--slow-rounds", type=int, default=3, help="the same at 10 Mbit/s")
     parser.add_argument("--files", type=int, default=100_000, help="for list")
     parser.add_argument("--build", type=folder, default=HERE.parent / "build")
     parser.add_argument("--against", type=folder, metavar="BUILD",
-                        help="takes turns with this build for the pairs and the large file")
+                        help="takes turns with this build in all cases but list and memory")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
     args = parser.parse_args()
     if not all(map(function_of, args.cases)) or os.geteuid() != 0:
@@ -369,17 +438,22 @@ def main() -> None:
         case, *more = args.inside.split(":")
         os.umask(0o022)
         bed = Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory=case != "memory")
+        if case != "plain":
+            bed.make_key()
         print(json.dumps(CASES[case](bed, args, case, *more)))
         return
-    methods = {update: UPDATES, one_of_many: LIST, memory: MEMORY,
-               fast: f"{FAST} Each figure is the median of {args.rounds}."}
+    methods = {update: f"{UPDATES} Each figure is the median of {args.rounds} runs, or of "
+                       f"{args.slow_rounds} at {LINE_MBIT} Mbit/s.",
+               tiny: f"{TINY} Each figure is the median of {TINY_ROUNDS * args.rounds}.",
+               fast: f"{FAST} Each figure is the median of {args.rounds}.",
+               one_of_many: LIST, memory: MEMORY}
     if not args.pairs and update in map(function_of, args.cases):
         args.pairs = args.build / "pairs"
         pairs.fill(args.pairs)
         methods[update] += f"\n\n{pairs.LEGEND}"
     words = [row for word in args.cases for row in rows_of(word, args.pairs)]
     for function, rows in itertools.groupby(words, function_of):
-        results.show(TITLES[function], (compared_row(word, args) for word in rows),
+        results.show(TITLES[function], (run_row(word, args) for word in rows),
                      methods[function])
 
 

@@ -30,6 +30,13 @@ class Ratios(unittest.TestCase):
         self.assertIn("5.11", headlines("5.11")[0])
         self.assertEqual(headlines("unclear"), [])
 
+    def test_the_update_in_the_headline_is_that_to_four_machines(self):
+        rows = ("| node | 120 | 5.3 | 24.80 | 1 | 5.9 | 26.10 | 26.00 |\n"
+                "| node, from 50 ms away | 120 | 5.8 | 25.43 | 4 | 9.2 | 27.90 | 27.18 |\n"
+                "| node | 120 | 5.4 | 24.80 | 4 | 6.1 | 26.62 | 26.08 |\n")
+        (_, result, _), = results.headlines({"bench-updates": rows})
+        self.assertEqual(result, "6.1 s; rsync -z needs 5.4 s for one")
+
     def test_single_lookups_are_quoted_only_beside_the_echo(self):
         def headlines(row):
             return [result for _, result, _ in results.headlines({"bench": row})]
