@@ -145,6 +145,8 @@ class MirrorUpgrade(unittest.TestCase):
 
     def test_8_the_archive_converts_entries_too(self):
         self.install(self.old)
+        # The purge has left the server's share key to root. The service's message asks for this.
+        self.host.type("chown", "root:_dht-share", "/etc/dht/share.key")
         self.host.type("dht", "mirror", "add")
         self.host.type("dpkg", "--remove", *artifacts.RUNTIME_PACKAGES)
         archive = artifacts.make_archive(SOURCE, artifacts.debs_in(artifacts.DEBS),
