@@ -160,5 +160,25 @@ class Releases(FarTest):
         self.assertEqual(self.connections(), 3)
 
 
+class PrivateReleases(FarTest):
+    SIZE = 3 * PIECE
+
+    def test_a_private_file_that_comes_without_a_proof_reaches_no_guest(self):
+        self.addCleanup(os.umask, os.umask(0o022))
+        self.connect(0.012)
+        key = self.key_options()
+        there, here = self.share(self.there, "there", *key), self.share(self.here, "here", *key)
+        fill(there, {"app/secret": self.data})
+        (there / "app/secret").chmod(0o600)
+        listed = lab.dht("index", there / "app").stdout.split()[0]
+        self.result_of("--list", listed, "-o", here / "app", *key[:2])
+        # dht share keeps a download for a while, for the next machine of the line.
+        with self.here.socket() as one:
+            one.connect(("127.0.0.1", 8480))
+            one.sendall(f"GET /sha256/{sha(self.data)}?hop=1 HTTP/1.0\r\nDht-Guest: yes\r\n"
+                        "Dht-Line: 7 99 probe group=0 seen=0 bytes=0\r\n\r\n".encode())
+            self.assertRegex(one.makefile("rb").readline(), b" 40[34] ")
+
+
 if __name__ == "__main__":
     lab.main()
