@@ -95,8 +95,8 @@ static int check_checkout(struct publication *p, const struct index_result *r)
 		if (leads_into_git(e))
 			return fault_set(p->fault, EXIT_FAILED, "leftOut",
 				"to publish the files behind such links, run 'git annex get' and "
-				"use --follow; to publish the links, use 'dht index' and "
-				"'dht publish --list'",
+				"use --follow; to publish only the links, use "
+				"'dht index --exclude .git' and 'dht publish --list'",
 				"nothing is published, because %s is a link into .git, which is "
 				"left out",
 				e->name);

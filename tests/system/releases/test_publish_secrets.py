@@ -249,6 +249,14 @@ class Git(SecretsTest):
         self.origin.publish("--list", self.index(), *self.WAIT)
         self.have(nodes, {**kept, **stored, "data": "./.git/annex/key"})
 
+    def test_the_way_to_publish_such_a_link_leaves_the_token_out(self):
+        nodes, source, link = self.followers(1), self.origin.source, {"data": ".git/annex/key"}
+        write(source, {"page": b"1", ".git/config": b"token", ".git/annex/key": b"2", **link})
+        hint = self.origin.publish(source, status=1)["error"]["hint"]
+        (words,) = (part.split()[1:] for part in hint.split("'") if part.startswith("dht index"))
+        self.origin.publish("--list", lab.dht(*words, source).stdout.split()[0], *self.WAIT)
+        self.have(nodes, {"page": b"1", **link})
+
     def test_a_list_keeps_it_until_the_next_release(self):
         nodes = self.followers(1)
         write(self.origin.source, self.ALL)
