@@ -71,11 +71,15 @@ static int check_privacy(struct publication *p, const struct sums *sums, const c
 				&(struct peer_error){.kind = PEER_ERR_NO_PASS, .code = (int)pass}),
 			"nothing is published, because private files need a share key, and this "
 			"command cannot use one");
-	return fault_set(p->fault, EXIT_FAILED, "secret",
-		"add a key (see SWITCHING TO A SHARE KEY in dht-security(7)), leave the files out "
-		"with --exclude, or, if they are no secret, make them readable with chmod a+rX",
+	fault_set(p->fault, EXIT_FAILED, "secret", NULL,
 		"nothing is published, because the fleet uses no share key, so the whole network "
 		"could read the private files");
+	fault_hint(p->fault,
+		"add a key (see SWITCHING TO A SHARE KEY in dht-security(7)), %sleave the files "
+		"out with --exclude, or, if they are no secret, make them readable with chmod "
+	        "a+rX%s",
+		p->folder ? "" : "or make a new list: ", p->folder ? "" : " first");
+	return p->fault->status;
 }
 
 static bool leads_into_git(const struct sums_entry *e)

@@ -55,7 +55,12 @@ class PrivateFiles(SecretsTest):
     def test_a_list_is_refused_too(self):
         write(self.origin.source, self.FILES)
         (self.origin.source / "sub/env").chmod(0o600)
-        self.assertIn("sub/env is private", self.refused("--list", self.index()))
+        listed = self.index()
+        self.assertIn("sub/env is private", self.refused("--list", listed))
+        self.assertNotIn("new list", self.refused(self.origin.source))
+        (self.origin.source / "sub/env").chmod(0o644)
+        self.assertIn("make a new list", self.refused("--list", listed))
+        self.origin.publish("--list", self.index())
 
     def test_so_is_a_link_into_a_private_folder(self):
         closed = self.origin.shared / "closed"
