@@ -77,7 +77,7 @@ static int check_privacy(struct publication *p, const struct sums *sums, const c
 	fault_hint(p->fault,
 		"add a key (see SWITCHING TO A SHARE KEY in dht-security(7)), %sleave the files "
 		"out with --exclude, or, if they are no secret, make them readable with chmod "
-	        "a+rX%s",
+		"a+rX%s",
 		p->folder ? "" : "or make a new list: ", p->folder ? "" : " first");
 	return p->fault->status;
 }
@@ -144,9 +144,10 @@ static void tell_private(const struct publication *p, const struct index_result 
 
 	if (count > 0)
 		console_warn(c,
-			"programs of other users cannot open %zu name%s of this release on the "
-			"followers: see PRIVATE FILES in dht-share-channels(7)",
-			count, count > 1 ? "s" : "");
+			"programs of other users cannot open %s on the followers: see PRIVATE "
+			"FILES in dht-share-channels(7)",
+			r->sums.top != SUMS_PUBLIC ? "any file of this release"
+						   : "the private parts of this release");
 }
 
 /* A command that fails must not replace the last release's list, which followers may still need. */

@@ -75,10 +75,12 @@ class PrivateFiles(SecretsTest):
         write(source, self.FILES)
         (source / "sub/env").chmod(0o600)
         notes = self.ends(self.origin.sign(source, *self.WAIT))
-        self.assertRegex(notes, "(?s)sub/env is private.*cannot open 1 name")
+        self.assertRegex(notes, "(?s)sub/env is private.*cannot open the private parts")
         self.have(nodes, self.FILES)
         self.assertEqual([(nodes[0].current / name).stat().st_mode & 0o777 for name in self.FILES],
                          [0o644, 0o600])
+        source.chmod(0o750)
+        self.assertIn("cannot open any file", self.ends(self.origin.sign(source)))
 
     def test_with_a_key_a_closed_folder_above_is_refused_and_each_way_out_works(self):
         self.use_share_key()
