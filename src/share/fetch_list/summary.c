@@ -33,9 +33,13 @@ static void tell_private(const struct update *u)
 {
 	size_t count = 0;
 
-	for (const struct item *it = u->items; it < u->items + u->count; it++)
+	for (const struct item *it = u->items; it < u->items + u->count; it++) {
 		count += it->is_changed &&
 		         (it->entry->access != SUMS_PUBLIC || update_has_private_source(u, it));
+		if (it->is_changed && strcmp(it->entry->name, ".") == 0)
+			console_note(u->fetcher->console,
+				"%s itself is now private, and so is all in it", u->target->path);
+	}
 	if (count > 0)
 		console_note(u->fetcher->console,
 			"%s has got %zu private file%s, which other users cannot read",
