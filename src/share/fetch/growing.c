@@ -47,14 +47,15 @@ static bool offer_part(struct growing *g)
 }
 
 void growing_begin(struct growing *g, struct dest_folder *folder, const char *staged,
-	const struct dest_access *access, size_t total)
+	const struct dest_access *access, size_t total, bool is_public)
 {
 	struct dest *dest = &g->dest;
 
 	if (clock_ms() < g->again_ms)
 		return;
 	g->access = *access;
-	g->agent = (struct agent_client){.part = dest->part, .sha256 = dest->sha256, .fd = -1};
+	g->agent = (struct agent_client){
+		.part = dest->part, .sha256 = dest->sha256, .fd = -1, .is_public = is_public};
 	g->len = 0;
 	g->total = total;
 	dest->access = &g->access;

@@ -29,9 +29,9 @@ struct growing {
 };
 
 /* Begins a file of `total` bytes. staged: the temporary name that it is to get, as a path relative
- * to `folder`. */
+ * to `folder`. is_public: as in struct agent_client. */
 void growing_begin(struct growing *g, struct dest_folder *folder, const char *staged,
-	const struct dest_access *access, size_t total);
+	const struct dest_access *access, size_t total, bool is_public);
 
 /* The following functions do nothing if no file is growing. */
 

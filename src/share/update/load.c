@@ -145,7 +145,8 @@ static void on_grow(
 	if (it && !l->growing_item && l->agent.fd >= 0) {
 		const struct dest_access access = update_access(l->update, it);
 		item_staged_path(it, staged);
-		growing_begin(&l->growing, l->update->target, staged, &access, total);
+		growing_begin(&l->growing, l->update->target, staged, &access, total,
+			update_is_public(l->update, it));
 		l->growing_item = it;
 	}
 	growing_extend(&l->growing, data, len);
