@@ -91,6 +91,8 @@ static void ask(struct fetch *fetch, struct question *q)
 	struct dht_answer *answers = NULL;
 	size_t len = 0;
 
+	if (fetch->unanswered)
+		return;
 	q->targets = calloc(ASKED_MAX, sizeof(*q->targets));
 	int err = q->targets ? dht_get(fetch->session->dht, q->hashes, q->count, &answers)
 	                     : DHT_ERR_MEMORY;
