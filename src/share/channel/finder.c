@@ -36,16 +36,17 @@ static void look_soon(struct finder *f)
 static void add_named(struct finder *f, const struct dht_provider *p, bool is_newer)
 {
 	const struct addr at = lookup_address(p);
+	size_t i = 0;
 
-	for (size_t i = 0; i < f->count; i++)
-		if (addr_equal(&f->named[i], &at)) {
-			f->is_newer[i] = f->is_newer[i] || is_newer;
-			return;
-		}
-	if (at.port == 0 || f->count == FINDER_NAMED)
+	while (i < f->count && !addr_equal(&f->named[i].at, &at))
+		i++;
+	if (at.port == 0 || i == FINDER_NAMED)
 		return;
-	f->is_newer[f->count] = is_newer;
-	f->named[f->count++] = at;
+	if (i == f->count)
+		f->named[f->count++] = (struct finder_machine){.at = at};
+	f->named[i].is_newer = f->named[i].is_newer || is_newer;
+	f->named[i].ttl_s = MAX(f->named[i].ttl_s, p->ttl_s);
+	f->longest_ttl_s = MAX(f->longest_ttl_s, p->ttl_s);
 }
 
 static void on_event(void *arg, const struct dht_hash *, enum dht_event_kind kind, int,
@@ -96,7 +97,7 @@ static void look(struct finder *f, uint64_t now)
 
 	if (f->error != 0)
 		(void)dht_look_up_again(f->dht, FINDER_LOOK_MS / 4);
-	f->count = f->asked = 0;
+	f->count = f->asked = f->longest_ttl_s = 0;
 	f->error = 0;
 	f->silence[0] = '\0';
 	f->was_withheld = false;
@@ -117,12 +118,18 @@ static void look(struct finder *f, uint64_t now)
 
 /* ---- The machines ---- */
 
-static bool take_answer(void *arg, size_t, const char *text, size_t len)
+static uint32_t overdue_s(const struct finder *f, size_t target)
+{
+	return record_overdue_s(f->named[f->asked + target].ttl_s, f->longest_ttl_s);
+}
+
+static bool take_answer(void *arg, size_t target, const char *text, size_t len)
 {
 	struct finder *f = arg;
 	struct message answer;
 
-	if (!text || !message_read(&answer, text, len, f->channel))
+	if (!text || !message_read(&answer, text, len, f->channel) ||
+		(answer.known_s != 0 && answer.known_s <= overdue_s(f, target)))
 		return false;
 	channel_state_merge(f->state, &answer.state, NULL);
 	return f->state->record.sequence != f->sequence;
@@ -134,13 +141,14 @@ static bool ask(struct finder *f, size_t count)
 	struct fanout_target *machines = calloc(count, sizeof(*machines));
 	struct neighbours near = *f->near;
 	const struct record before = f->state->record;
-	char body[MESSAGE_MAX], at[ADDR_TEXT_MAX];
+	char body[MESSAGE_MAX], no_records[MESSAGE_MAX], at[ADDR_TEXT_MAX];
 
 	neighbours_default(&near);
 	message_write(&(struct message){*f->channel, .state = *f->state}, body);
+	message_write(&(struct message){.channel = *f->channel}, no_records);
 	for (size_t i = 0; machines && i < count; i++)
-		machines[i].at = f->named[f->asked + i];
-	f->asked += count;
+		machines[i] = (struct fanout_target){
+			f->named[f->asked + i].at, .body = overdue_s(f, i) ? no_records : NULL};
 	if (machines)
 		(void)fanout_ask(
 			&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, &near,
@@ -152,12 +160,13 @@ static bool ask(struct finder *f, size_t count)
 		if (!machines[i].has_answered) {
 			addr_format(&machines[i].at, at);
 			snprintf(f->silence, sizeof(f->silence), "%s: %s", at, machines[i].why_not);
-			if (f->is_newer[f->asked - count + i]) {
+			if (f->named[f->asked + i].is_newer) {
 				strcpy(f->withheld, f->silence);
 				f->was_withheld = true;
 			}
 			look_soon(f);
 		}
+	f->asked += count;
 	free(machines);
 	return has_records;
 }

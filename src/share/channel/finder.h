@@ -11,6 +11,9 @@
  * record with two other machines that hold the same number. It does so soon after each release, and
  * then less and less often, down to once in FINDER_TIE_MS.
  *
+ * A machine whose announcement is overdue gets no records, and is ignored if it is newer than that
+ * announcement, because the address may have gone to another cluster.
+ *
  * Anybody can announce these keys. So a machine that had nothing newer is not asked again before
  * the next lookup. Each round of requests that finds nothing doubles the pause before the next
  * round.
@@ -42,8 +45,12 @@ struct finder {
 	 * cleared when a lookup has ended without such a machine. */
 	char withheld[ADDR_TEXT_MAX + 200];
 	bool was_withheld; /* `withheld` has been set since the last lookup */
-	struct addr named[FINDER_NAMED];
-	bool is_newer[FINDER_NAMED];
+	struct finder_machine {
+		struct addr at;
+		bool is_newer;
+		uint32_t ttl_s;
+	} named[FINDER_NAMED];
+	uint32_t longest_ttl_s;
 	size_t count, asked; /* entries in `named`; the first `asked` had nothing newer */
 	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms, tie_pause_ms;
 	uint64_t looked_ms; /* when the lookup began; 0: an answer has come */

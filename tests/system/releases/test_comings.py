@@ -316,5 +316,39 @@ class TwoClusters(Comings):
             self.heir.publish(files={"other": b"%d" % number})
         self.stay_apart(3)
 
+    def is_still_listed(self, *keys):
+        """The first cluster's servers have announcements of that address from ten minutes ago."""
+        for key in keys:
+            lab.dht("-S", type(self).server.address, "put", key, "--ip", self.heir.ip,
+                    "--port", 8480, "--ttl", "20m")
+
+    def test_nor_while_its_servers_still_list_the_address(self):
+        self.follow(self.heir)
+        Node(self).publish(*self.WAIT, files=self.first)
+        self.is_still_listed(self.signer.key(0))
+        self.stay_apart(1)
+
+    def test_a_follower_that_has_crashed_there_stays_unreachable(self):
+        self.follow(self.heir)
+        Node(self).publish(*self.WAIT, files=self.first)
+        self.is_still_listed(self.signer.key(0), self.signer.key(0, FOLLOWER))
+        result = self.origin.publish("--wait", "1s", files=self.second, status=7)
+        row, = (row for row in result["machines"] if row["ip"] == self.heir.ip)
+        self.assertEqual((row["state"], row["reason"]),
+                         ("unreachable", "another machine has got its address"))
+        self.assertEqual(self.history()[0], (1, "current"))
+
+    def test_a_new_follower_of_the_first_takes_no_release_from_that_address(self):
+        """The other holders are frozen, so that the follower asks that address too."""
+        for number in range(3):
+            self.heir.publish(files={"other": b"%d" % number})
+        self.is_still_listed(self.signer.key(0), self.signer.key(1))
+        for node in (self.origin, self.stays):
+            lab.suspend(node.service)
+        new = Node(self, serves=False)
+        new.variables["DHT_SERVER"] = type(self).server.address
+        _, said = new.follow("--once").follower.communicate(timeout=lab.PATIENCE)
+        self.assertIn("cannot reach any machine that has a release", said)
+
 
 lab.main()

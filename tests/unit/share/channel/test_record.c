@@ -195,6 +195,15 @@ static void previous_files_are_neither_zeros_nor_the_own(void **)
 	assert_false(record_has_previous(&(struct record){.list = {1}}));
 }
 
+static void an_announcement_is_overdue_two_renewals_behind_the_longest(void **)
+{
+	assert_int_equal(record_overdue_s(1680, 1800), 0);
+	assert_int_equal(record_overdue_s(1679, 1800), 181);
+	assert_int_equal(record_overdue_s(1800, 86400), 0);
+	assert_int_equal(record_overdue_s(540, 600), 0);
+	assert_int_equal(record_overdue_s(0, 1800), 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -209,6 +218,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_release_is_its_number_and_its_list),
 		cmocka_unit_test(a_revert_is_staged_and_leads_to_the_previous_list),
 		cmocka_unit_test(previous_files_are_neither_zeros_nor_the_own),
+		cmocka_unit_test(an_announcement_is_overdue_two_renewals_behind_the_longest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
