@@ -36,6 +36,7 @@ struct world *world_of_churn(uint64_t seed)
 	c->reboot_ms = world_between(w, 5000, REBOOT_MAX_MS);
 	c->start_ms = one_in(w, 3) ? world_between(w, 1000, 20000) : 0;
 	c->next_list = RELEASE;
+	rng_init(&c->power, ~seed);
 	w->loss_permille = one_in(w, 4) ? 10 : 0;
 	if (one_in(w, 6)) /* a machine does not survive a downgrade */
 		*(one_in(w, 2) ? &c->shuts_down : &c->crashes) = list_bit(
@@ -106,8 +107,7 @@ static uint64_t turn_ms(const struct world *w)
  * follow the advice to ignore the machines that are gone. */
 static void draw_options(struct world *w, struct job *j)
 {
-	bool ignores_addresses = one_in(w, 6);
-
+	w->churn.ignores_addresses = one_in(w, 6);
 	j->has_time = !one_in(w, 4);
 	w->is_percent = one_in(w, 4);
 	w->batch = (uint32_t)(w->is_percent ? world_between(w, 10, 50) : world_between(w, 1, 2));
@@ -116,7 +116,7 @@ static void draw_options(struct world *w, struct job *j)
 	w->expected = one_in(w, 4) ? (uint32_t)count_existing(w) : 0;
 	w->stop_after = rng_below(&w->rng, 4);
 	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
-		m->is_ignored = m->is_removed && ignores_addresses;
+		m->is_ignored = m->is_removed && w->churn.ignores_addresses;
 		m->was_ignored = m->was_ignored || m->is_ignored;
 	}
 }
@@ -157,10 +157,11 @@ static void draw_job(struct world *w, bool is_beside)
 	draw_events(w, j);
 	world_trace(w,
 		"next job: kind %d, list %c, number %u, stops %d after %u, batch %u%s, wait %u ms, "
-		"expect %u%s",
+		"expect %u%s%s",
 		j->kind, j->list ?: '-', j->number, j->stops, w->stop_after, w->batch,
 		w->is_percent ? "%" : "", w->wait_ms, w->expected,
-		w->ignores_unreachable ? ", ignores unreachable" : "");
+		w->ignores_unreachable ? ", ignores unreachable" : "",
+		w->churn.ignores_addresses ? ", ignores addresses" : "");
 }
 
 /* ---- Machines ---- */
@@ -173,6 +174,13 @@ static void remove_machine(struct world *w, struct machine *m, enum power how)
 	m->powers_off = w->churn.tells_power_off && how == SHUT_DOWN &&
 	                (!m->killed_by || one_in(w, 4));
 	machine_halt(w, m, how, FOR_GOOD_MS);
+}
+
+/* Some machines power off, and are switched on again. */
+static void reboot(struct world *w, struct machine *m, uint32_t off_one_in)
+{
+	m->powers_off = w->churn.tells_power_off && rng_below(&w->churn.power, off_one_in) == 0;
+	machine_halt(w, m, SHUT_DOWN, w->churn.reboot_ms);
 }
 
 /* Machines that join together share a line, and so finish their downloads together. */
@@ -203,7 +211,7 @@ static bool happen(struct world *w, enum churn_event e)
 	if (m->power != UP || count_existing(w) <= 2 || (e == LEAVES_IN_HOOK && !m->command_ms))
 		return false;
 	if (e == REBOOTS)
-		machine_halt(w, m, SHUT_DOWN, w->churn.reboot_ms);
+		reboot(w, m, 2);
 	else
 		remove_machine(w, m, e == LOSES_POWER ? CRASHED : SHUT_DOWN);
 	w->wake_ms = 0;
@@ -229,7 +237,7 @@ bool churn_hook_halts(struct world *w, struct machine *m)
 		m->killed_by = list;
 		remove_machine(w, m, c->crashes & list_bit(list) ? CRASHED : SHUT_DOWN);
 	} else if (c->hook_reboots) {
-		machine_halt(w, m, SHUT_DOWN, c->reboot_ms);
+		reboot(w, m, 10);
 	}
 	return m->power != UP;
 }

@@ -30,7 +30,7 @@ static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 		machines += w->count;
 		demanded += w->churn.demanded;
 		for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++)
-			ends[j->lead.end] += j->has_concluded;
+			ends[j->screen.end] += j->has_concluded;
 		free(w);
 		if (!finding || (wanted && !strstr(finding, wanted)))
 			continue;

@@ -20,26 +20,26 @@ static bool is_unreplaced(const struct world *w, const struct record *named, boo
 	return true;
 }
 
-static void judge_named(struct world *w, const struct job *j, const struct plan *plan)
+static void judge_named(struct world *w, const struct job *j, const struct record *first)
 {
 	const struct record *own = history_find(&w->history, j->named.sequence);
 	bool is_reverted;
 
-	/* Two publishers that take one number at the same moment cannot be told apart. */
+	/* UNKNOWABLE: which release is meant, if two jobs have signed its number at one moment. */
 	if (!own || own->list[0] != j->named.list[0])
 		return;
 	bool is_newest = is_unreplaced(w, &j->named, &is_reverted) && !is_reverted;
-	bool has_heard_all = record_is_release(w->history.records, j->view.question.goal);
+	bool has_heard_all = record_is_release(w->history.records, channel_state_goal(&j->heard));
 	bool is_due = is_newest;
 	if (j->kind == ABORTS)
 		is_due = is_unreplaced(w, &j->named, &is_reverted) && own->is_staged &&
 		         !record_is_rollback(own);
-	oracle_expect(w, !plan || is_due, "a saved command acts on another release");
+	oracle_expect(w, !first || is_due, "a saved command acts on another release");
 	if (has_heard_all && !j->was_refused)
-		oracle_expect(w, plan || !is_due, "a saved command is refused without need");
-	if (plan)
+		oracle_expect(w, first || !is_due, "a saved command is refused without need");
+	if (first)
 		oracle_expect(w,
-			plan->record.list[0] ==
+			first->list[0] ==
 				(j->kind == ABORTS ? j->named.previous[0] : j->named.list[0]),
 			"a saved command leads to other files");
 }
@@ -49,40 +49,39 @@ static size_t count_ahead(const struct world *w, const struct job *j)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < j->view.count; i++)
-		count += j->heard_current[j->real[i] - w->machines] >
-		                 j->view.state.record.sequence &&
-		         j->real[i]->power == UP;
+	for (size_t i = 0; i < w->count; i++)
+		count += j->heard_current[i] > j->heard.record.sequence &&
+		         w->machines[i].power == UP;
 	return count;
 }
 
-static void judge_hold(struct world *w, const struct job *j, const struct plan *plan)
+static void judge_hold(struct world *w, const struct job *j, const struct record *first)
 {
-	const struct channel_state *s = &j->view.state;
-	const struct job *first = w->jobs;
+	const struct channel_state *s = &j->heard;
+	const struct job *hold = w->jobs;
 
 	if (!channel_state_is_staged(s))
 		return;
 	bool leads_back = j->list == s->record.list[0];
-	if (plan && record_is_rollback(&s->staged))
+	if (first && record_is_rollback(&s->staged))
 		oracle_expect(
 			w, j->list == s->staged.list[0] && leads_back, "a hold ends a rollback");
-	if (plan && leads_back)
+	if (first && leads_back)
 		oracle_expect(w,
 			count_ahead(w, j) <= w->stop_after && !channel_state_leaves_record(s),
 			"a retried job reverts more than a hold");
-	bool is_held = first->has_concluded && first->lead.end == LEAD_HELD &&
-	               record_is_release(&s->staged, &first->lead.own) && j == first + 1;
+	bool is_held = hold->has_concluded && hold->screen.end == LEAD_HELD &&
+	               record_is_release(&s->staged, &hold->last) && j == hold + 1;
 	if (is_held && leads_back && w->fault_count == 0)
-		oracle_expect(w, plan != NULL, "a reverted commit leaves the canary");
+		oracle_expect(w, first != NULL, "a reverted commit leaves the canary");
 }
 
-void oracle_job_plans(struct world *w, const struct job *j, const struct plan *plan)
+void oracle_job_plans(struct world *w, const struct job *j, const struct record *first)
 {
 	if (j->kind != PUBLISHES)
-		judge_named(w, j, plan);
-	if (j->stops && (plan || j->was_refused))
-		judge_hold(w, j, plan);
+		judge_named(w, j, first);
+	if (j->stops && (first || j->was_refused))
+		judge_hold(w, j, first);
 }
 
 /* One machine at most is gone, so a rollback that has had its time must have cured all others. */
@@ -91,11 +90,11 @@ void oracle_jobs_end(struct world *w)
 	const struct job *last = NULL;
 
 	for (const struct job *j = w->jobs; w->has_other_jobs && j < w->jobs + w->job_count; j++)
-		if (j->lead.own.sequence != 0)
+		if (j->last.sequence != 0)
 			last = j;
-	if (!last || !last->has_concluded || !record_is_rollback(&last->lead.plan.record))
+	if (!last || !last->has_concluded || !record_is_rollback(&last->first))
 		return;
-	if (last->lead.end == LEAD_OVERTAKEN)
+	if (last->screen.end == LEAD_OVERTAKEN)
 		return;
 	bool is_whole = true;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
@@ -110,5 +109,5 @@ void oracle_jobs_end(struct world *w)
 			"the rollback does not cure a live machine");
 	if (is_whole)
 		oracle_expect(
-			w, last->lead.end == LEAD_DONE, "a rollback does not end with status 0");
+			w, last->screen.end == LEAD_DONE, "a rollback does not end with status 0");
 }

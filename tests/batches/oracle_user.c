@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Judges every world by promises 18 and 19, as a user sees them. It reads only the command line,
- * the records that a job has signed, its exit status and outcome, and what the machines and the
- * directory really do. It must not read a publisher's view, or call a function that decides
- * anything.
+ * Judges every world by promises 18 and 19, as a user sees them. It must not call a function that
+ * decides anything.
  *
  * Each exception is marked UNKNOWABLE, and names something that no publisher can know.
  */
@@ -68,6 +66,18 @@ static bool may_be_rebooting(const struct world *w, const struct machine *m)
 	       w->now_ms + NOTICE_MS < m->down_ms + find_limits(w).reboot_ms;
 }
 
+bool user_has_given_up(const struct world *w, const struct machine *m)
+{
+	if (m->down_ms != 0 && !directory_remembers(w, m))
+		return true;
+	return m->power == UP ? m->down_ms != 0 && !m->was_awaited : !may_be_rebooting(w, m);
+}
+
+static bool was_just_cut_off(const struct world *w, const struct job *j)
+{
+	return w->now_ms >= j->cut_from_ms && w->now_ms < j->cut_until_ms + RECHECK_MS;
+}
+
 /* UNKNOWABLE: whether a machine that has crashed, is cut off, or whose follower somebody has
  * stopped, is down or serves; and that it is back, before it is asked again. */
 static bool is_down_by_dht(const struct world *w, const struct machine *m)
@@ -79,7 +89,7 @@ static bool is_down_by_dht(const struct world *w, const struct machine *m)
 	if (m->down_ms == 0 || m->was_awaited)
 		return m->lost_ms <= w->now_ms;
 	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++)
-		if (w->now_ms >= j->cut_from_ms && w->now_ms < j->cut_until_ms + RECHECK_MS)
+		if (was_just_cut_off(w, j))
 			return false;
 	return machine_is_in_sight(m, w->now_ms);
 }
@@ -92,14 +102,20 @@ static bool has_missed_the_batches(const struct world *w, const struct machine *
 	return !machine_is_in_sight(m, w->ordinary_ms) || m->fit_ms + NOTICE_MS > w->ordinary_ms;
 }
 
+/* UNKNOWABLE: that a machine has begun to catch up since the last round. */
+static bool is_seen_down(const struct world *w, const struct machine *m)
+{
+	return is_down_by_dht(w, m) && (!m->has_missed || m->switched_ms + NOTICE_MS <= w->now_ms);
+}
+
 static const char *name_excess(const struct world *w, const struct machine *m)
 {
 	if (!m->had_turn)
 		return "more than a batch is out of service: a machine switches without a turn";
 	for (const struct machine *o = w->machines; o < w->machines + w->count; o++) {
-		if (is_down_by_dht(w, o) && !o->had_turn)
+		if (is_seen_down(w, o) && !o->had_turn)
 			return "more than a batch is out of service: one has had no turn";
-		if (is_down_by_dht(w, o) && o->power != UP)
+		if (is_seen_down(w, o) && o->power != UP)
 			return o->taken_by == m->taken_by
 			               ? "more than a batch is out of service: one still reboots"
 			               : "more than a batch is out of service: one reboots since "
@@ -120,9 +136,11 @@ void user_sees_switch(struct world *w, struct machine *m)
 	m->last_batch = 0;
 	m->fit_ms = MIN(m->fit_ms, w->now_ms);
 	/* UNKNOWABLE: that another job signs the same number at the same moment. */
-	if (m->is_taken_out || !is_serving || has_missed || m->current.sequence == w->disputed)
+	if (m->is_taken_out || !is_serving || m->current.sequence == w->disputed)
 		return;
 	m->is_taken_out = true;
+	m->has_missed = has_missed;
+	m->switched_ms = w->now_ms;
 	m->taken_by = w->last_begun;
 	/* A way back, and --ignore unreachable, go on until more than one batch is lost. */
 	bool goes_on = m->taken_by->options.ignores_unreachable ||
@@ -133,13 +151,14 @@ void user_sees_switch(struct world *w, struct machine *m)
 	if (m->serving_ms + NOTICE_MS > w->now_ms && (m->was_late || m->back_ms == m->serving_ms))
 		return;
 	for (const struct machine *o = w->machines; o < w->machines + w->count; o++)
-		down += is_down_by_dht(w, o);
-	if (down > batch && machine_is_in_sight(m, w->now_ms))
+		down += is_seen_down(w, o) && (has_turn || !o->has_missed);
+	if (down > batch && !has_missed)
 		oracle_find(w, name_excess(w, m));
 }
 
 void user_sees_hook_end(struct world *w, struct machine *m, bool has_succeeded)
 {
+	m->worked_ms = w->now_ms;
 	m->fit_ms = has_succeeded ? MIN(m->fit_ms, w->now_ms) : NEVER;
 	if (!has_succeeded)
 		return;
@@ -175,6 +194,8 @@ void user_sees_halt(struct world *w, struct machine *m)
 	/* UNKNOWABLE: whether it has switched or succeeded between the last round and its end. */
 	if (channel_state_has_turn(&m->held, &m->at) && !is_done)
 		m->left_in_turn = m->held.staged.list[0];
+	if (m->power == SHUT_DOWN && !m->is_rebooting && !m->is_removed)
+		m->off_until_ms[m->left_in_hook - 'a'] = m->wake_ms + w->churn.start_ms;
 	m->serving_ms = NEVER;
 	if (w->now_ms <= w->server_ms)
 		w->muffled_ms = w->now_ms;
@@ -224,14 +245,15 @@ void user_sees_record(struct world *w, const struct job *j, const struct record 
 
 /* UNKNOWABLE: a machine that the directory has forgotten or hides, and that has never answered the
  * job; and, with --ignore unreachable, whether a machine is gone or the requests to it are lost. */
-bool job_must_see(const struct world *w, const struct job *j, const struct machine *m)
+static bool job_must_see(const struct world *w, const struct job *j, const struct machine *m)
 {
-	bool is_unlisted = w->hides_honest || (w->server_ms != 0 && j->options.expected != 0);
+	bool is_forgotten = w->server_ms != 0 &&
+	                    w->now_ms < w->server_ms + RECORD_RENEW_MS + NOTICE_MS;
+	bool is_unlisted = w->hides_honest || (is_forgotten && j->options.expected != 0);
 	bool has_answered = j->has_heard[m - w->machines];
-	bool has_bad_link = w->loss_permille > 10 || m->cut_ms != 0;
+	bool has_bad_link = w->loss_permille > 10 || m->cut_ms + RECHECK_MS > w->now_ms;
 	bool is_late = w->now_ms >= j->start_ms + j->options.wait_ms;
-	bool may_seem_gone = j->cut_from_ms != NEVER ||
-	                     (has_bad_link && (!has_answered || is_late));
+	bool may_seem_gone = was_just_cut_off(w, j) || (has_bad_link && (!has_answered || is_late));
 
 	if (!machine_is_in_sight(m, w->now_ms) || (is_unlisted && !has_answered))
 		return false;
@@ -241,16 +263,19 @@ bool job_must_see(const struct world *w, const struct job *j, const struct machi
 static void judge_outcome(struct world *w, const struct job *j, enum lead_outcome outcome)
 {
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
-		/* A hold vouches only for the machines that it has switched. */
-		bool is_meant = j->options.batch != 0 &&
-		                (outcome != OUTCOME_HELD || (m->taken_by == j && m->had_turn));
-		if (is_meant && is_down_by_dht(w, m))
+		bool has_it = letter_of(m->current) == j->list;
+		/* A hold says that the machines which have switched to its release have succeeded.
+		 */
+		bool is_meant = j->options.batch != 0 && (outcome != OUTCOME_HELD || has_it);
+		if (is_meant && is_seen_down(w, m))
 			oracle_find(w, outcome == OUTCOME_REVERTED
 					       ? "'reverted' while dht has a machine down"
 					       : "status 0 while dht has a machine down");
+		if (is_meant && m->power == SHUT_DOWN && m->left_in_hook &&
+			may_be_rebooting(w, m) && m->down_ms + NOTICE_MS <= w->now_ms)
+			oracle_find(w, "a verdict leaves out a machine that reboots in its hook");
 		if (is_liar(m) || !job_must_see(w, j, m))
 			continue;
-		bool has_it = letter_of(m->current) == j->list;
 		if (outcome == OUTCOME_RELEASED && (!has_it || m->owes_command))
 			oracle_find(w, "status 0 is false");
 		if (m->version != THIS_VERSION)
@@ -264,10 +289,11 @@ static void judge_outcome(struct world *w, const struct job *j, enum lead_outcom
 
 /* What the machines that are gone for good mean to a job. */
 struct losses {
-	size_t doubts;       /* how often the job may have to wait for half of --wait */
-	size_t with_files;   /* machines that were installing the job's files */
-	size_t with_aborted; /* or those of the release that it aborts */
-	bool has_unknown_silence;
+	size_t doubts;          /* how often the job may have to wait for half of --wait */
+	size_t with_files;      /* machines that were installing the job's files */
+	size_t with_aborted;    /* or those of the release that it aborts */
+	size_t silent;          /* machines that have crashed */
+	size_t crashed_in_turn; /* those of them that had an unfinished turn of the job */
 };
 
 static bool was_installing(const struct machine *m, uint8_t list)
@@ -280,12 +306,22 @@ static struct losses count_losses(const struct world *w, const struct job *j)
 	struct losses l = {};
 
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		/* UNKNOWABLE: whether a machine that has powered off will be switched on again. */
+		if (m->off_until_ms[j->list - 'a'] > j->start_ms) {
+			l.with_files++;
+			continue;
+		}
+		l.with_aborted += j->kind == ABORTS &&
+		                  m->off_until_ms[j->named.list[0] - 'a'] > j->start_ms;
 		if (!m->is_removed || m->is_ignored || m->down_ms + TTL_MS < j->start_ms)
 			continue;
-		/* UNKNOWABLE: whether a silent machine is without power, or cut off and serving. */
-		if (m->power == CRASHED &&
-			(!j->options.ignores_unreachable || m->down_ms > j->start_ms))
-			l.has_unknown_silence = true;
+		if (m->power == CRASHED) {
+			bool has_seen = m->down_ms > j->start_ms;
+			l.silent++;
+			l.crashed_in_turn += has_seen && was_installing(m, j->list);
+			l.with_files += has_seen && letter_of(m->current) == j->list;
+			continue;
+		}
 		if (m->is_rebooting && (m->left_in_hook || m->left_in_turn)) {
 			l.doubts += m->down_ms + j->options.wait_ms / 2 > j->start_ms;
 			l.doubts += m->down_ms > j->start_ms + j->options.wait_ms / 3;
@@ -294,6 +330,15 @@ static struct losses count_losses(const struct world *w, const struct job *j)
 		l.with_aborted += j->kind == ABORTS && was_installing(m, j->named.list[0]);
 	}
 	return l;
+}
+
+static size_t count_up(const struct world *w)
+{
+	size_t count = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		count += m->power == UP;
+	return count;
 }
 
 /* Whether the files are good, the machines healthy, and --wait and --expect allow a success. */
@@ -322,7 +367,12 @@ static void demand_success(struct world *w, const struct job *j, bool has_succee
 	if (w->muffled_ms >= j->start_ms)
 		return;
 	/* UNKNOWABLE: whether they are rebooting. --wait has room to find that out once, early. */
-	if (!can_succeed(w, j) || l.has_unknown_silence || l.doubts > 1)
+	if (!can_succeed(w, j) || l.doubts > 1)
+		return;
+	/* UNKNOWABLE: whether a silent machine is without power, or cut off and serving; whether
+	 * the job is cut off, if half of them are silent; whether these files have crashed one. */
+	if ((l.silent > 0 && !goes_on && !j->options.ignores_unreachable) ||
+		(l.silent > 1 && l.silent >= count_up(w)) || (l.crashed_in_turn > 0 && !j->reverts))
 		return;
 	/* UNKNOWABLE: whether a machine was scaled away in its hook, or these files have killed it.
 	 */
@@ -330,7 +380,7 @@ static void demand_success(struct world *w, const struct job *j, bool has_succee
 		return;
 	w->churn.demanded++;
 	if (!has_succeeded &&
-		(l.with_files + l.with_aborted == 0 || j->options.ignores_unreachable))
+		(l.with_files + l.with_aborted + l.silent == 0 || j->options.ignores_unreachable))
 		oracle_find(w, "good files fail although all machines that exist are healthy");
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		if (!j->stops && m->joined_ms < j->start_ms &&
@@ -350,14 +400,58 @@ static bool is_alone(const struct world *w, const struct job *j)
 	return true;
 }
 
-void user_sees_end(struct world *w, const struct job *j, enum lead_outcome outcome)
+/* Returns from when the machine gives a job no reason to wait, or NEVER. */
+static uint64_t find_rest_ms(const struct world *w, const struct job *j, const struct machine *m)
 {
+	if (m->power == SHUT_DOWN && directory_remembers(w, m))
+		return m->down_ms +
+		       MAX(m->is_rebooting && !m->is_ignored ? j->options.wait_ms / 2 : 0,
+			       RECORD_LEAVING_S * UINT64_C(1000));
+	if (m->power != UP || m->version != THIS_VERSION || m->owes_command ||
+		m->fetch_has_failed || m->job_ms != 0)
+		return NEVER;
+	return MAX(MAX(m->worked_ms, m->seen_ms), m->cut_ms);
+}
+
+/* A machine that has shut down counts for half of --wait at most. If the others have nothing left
+ * to do, the job must then go on or end, unless --expect makes it wait for a replacement. */
+void user_sees_round(struct world *w, const struct job *j)
+{
+	uint64_t rest_ms = MAX(
+		MAX(j->start_ms, j->acted_ms), w->server_ms + VERDICT_DOUBT_S * 1000);
+	size_t down = 0, suspects = 0;
+
+	if (w->now_ms < MAX(rest_ms, j->cut_until_ms) + RECHECK_MS)
+		return;
+	for (const struct machine *m = w->machines;
+		m < w->machines + w->count && rest_ms < w->now_ms; m++) {
+		rest_ms = MAX(rest_ms, find_rest_ms(w, j, m));
+		down += m->power == SHUT_DOWN;
+		suspects += m->power == SHUT_DOWN && j->first.is_staged &&
+		            m->left_in_hook == j->list && !m->is_ignored &&
+		            !j->options.ignores_unreachable;
+	}
+	if (down > 0 && rest_ms < w->now_ms - RECHECK_MS && count_up(w) > 0 &&
+		count_up(w) + suspects >= j->options.expected)
+		oracle_find(w, "a job waits for a machine that has had its time");
+}
+
+/* UNKNOWABLE: what another job has done since this one's last round, or while it was cut off. */
+static bool has_unseen_rival(const struct world *w, const struct job *j)
+{
+	for (const struct job *o = w->jobs; o < w->jobs + w->job_count; o++)
+		if (o != j && o->has_begun && j != w->last_begun &&
+			(o->acted_ms + NOTICE_MS > w->now_ms || was_just_cut_off(w, j)))
+			return true;
+	return false;
+}
+
+void user_sees_end(struct world *w, const struct job *j)
+{
+	enum lead_outcome outcome = j->screen.outcome;
 	bool has_succeeded = outcome == OUTCOME_RELEASED || outcome == OUTCOME_HELD;
 
-	/* UNKNOWABLE: what a later job has done since this one's last round. */
-	if (j != w->last_begun)
-		return;
-	if (has_succeeded || outcome == OUTCOME_REVERTED)
+	if ((has_succeeded || outcome == OUTCOME_REVERTED) && !has_unseen_rival(w, j))
 		judge_outcome(w, j, outcome);
 	if (w->churn.jobs != 0 && is_alone(w, j) && w->disputed_ms < j->start_ms)
 		demand_success(w, j, has_succeeded);

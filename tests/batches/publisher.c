@@ -6,6 +6,27 @@
 #define LOOKUP_FAILS_MS 3000
 #define LAST_CALL_MS    200 /* as in fleet.h */
 
+/* One request of a round. */
+struct request {
+	size_t index; /* in the publisher's view */
+	uint64_t arrives_ms, ends_ms;
+	bool has_turn, is_answered;
+};
+
+struct publisher {
+	struct lead lead;
+	struct fleet_view view;
+	struct channel_state body; /* of the round */
+	bool is_in_round;
+	uint64_t wake_ms;
+	size_t request_count;
+	struct request requests[MACHINES_MAX];
+	struct verdict_machine machines[MACHINES_MAX];
+	struct machine *real[MACHINES_MAX]; /* by the index in the view */
+};
+
+static struct publisher publishers[JOBS_MAX]; /* of the one world that runs */
+
 static bool is_cut(const struct world *w, const struct job *j)
 {
 	return w->now_ms >= j->cut_from_ms && w->now_ms < j->cut_until_ms;
@@ -37,9 +58,9 @@ static uint32_t ttl_of(const struct world *w, uint64_t at_ms)
 static struct shutdown_ttls shutdown_of(
 	const struct world *w, const struct job *j, const struct machine *m)
 {
-	uint32_t list = j->view.files_tag >> 24;
+	uint32_t list = j->impl->view.files_tag >> 24;
 
-	if (!j->view.has_turns || w->hides_honest)
+	if (!j->impl->view.has_turns || w->hides_honest)
 		return (struct shutdown_ttls){};
 	return (struct shutdown_ttls){.turn_s = ttl_of(w, m->in_turn_ms),
 		.files_s = list ? ttl_of(w, m->turn_files_ms[list - 'a']) : 0,
@@ -49,27 +70,28 @@ static struct shutdown_ttls shutdown_of(
 /* Returns the time that it takes. */
 static uint64_t look_up(struct world *w, struct job *j)
 {
-	struct fleet_view *v = &j->view;
+	struct fleet_view *v = &j->impl->view;
 	bool answers = w->now_ms >= w->server_ms && !(is_cut(w, j) && j->cut == CUT_FROM_ALL);
 	size_t first = rng_below(&w->rng, (uint32_t)w->count);
 
 	for (size_t n = 0; answers && n < w->count; n++) {
 		size_t i = (first + n) % w->count;
-		if (j->is_known[i] || (!is_named(w, &w->machines[i]) &&
-					      shutdown_of(w, j, &w->machines[i]).turn_s == 0))
+		if (j->is_listed[i] || (!is_named(w, &w->machines[i]) &&
+					       shutdown_of(w, j, &w->machines[i]).turn_s == 0))
 			continue;
-		j->is_known[i] = true;
-		j->real[v->count] = &w->machines[i];
+		j->is_listed[i] = true;
+		j->listed_count++;
+		j->impl->real[v->count] = &w->machines[i];
 		verdict_add_machine(v, w->machines[i].at);
 	}
 	for (size_t i = 0; i < v->count; i++) {
 		struct verdict_machine *m = &v->machines[i];
-		m->is_ignored = j->real[i]->is_ignored;
+		m->is_ignored = j->impl->real[i]->is_ignored;
 		if (answers)
-			verdict_note_shutdown(m, shutdown_of(w, j, j->real[i]), RECORD_TTL_S);
+			verdict_note_shutdown(m, shutdown_of(w, j, j->impl->real[i]), RECORD_TTL_S);
 		if (answers)
-			verdict_note_lookup(m, is_named(w, j->real[i]),
-				(uint32_t)((j->real[i]->named_ms - w->now_ms) / 1000));
+			verdict_note_lookup(m, is_named(w, j->impl->real[i]),
+				(uint32_t)((j->impl->real[i]->named_ms - w->now_ms) / 1000));
 		else
 			verdict_note_lookup(m, m->is_named, m->is_leaving ? 0 : RECORD_TTL_S);
 	}
@@ -102,33 +124,48 @@ static void cut_short(struct request *r, uint64_t ends_ms)
 	}
 }
 
+/* Returns whether the network has not carried this turn before. */
+static bool note_turn(struct world *w, struct job *j, const struct machine *m, uint32_t sequence)
+{
+	bool is_new = j->turn_for[m - w->machines] != sequence;
+
+	j->turn_for[m - w->machines] = sequence;
+	return is_new;
+}
+
 static void begin_round(struct world *w, struct job *j)
 {
+	struct publisher *p = j->impl;
 	uint64_t start_ms = w->now_ms + look_up(w, j);
+	bool gives_turns = false;
 
-	j->is_in_round = true;
-	j->round_ms = j->wake_ms = w->now_ms;
-	j->body = j->state == JOB_LEADS ? j->view.state : (struct channel_state){};
-	j->turn = j->lead.own;
-	j->request_count = 0;
-	for (size_t i = 0; i < j->view.count; i++) {
-		struct verdict_machine *m = &j->machines[i];
+	p->is_in_round = true;
+	j->round_ms = p->wake_ms = w->now_ms;
+	p->body = j->state == JOB_LEADS ? p->view.state : (struct channel_state){};
+	j->turn = p->lead.own;
+	p->request_count = 0;
+	for (size_t i = 0; i < p->view.count; i++) {
+		struct verdict_machine *m = &p->machines[i];
 		if (!verdict_is_to_be_asked(m))
 			continue;
-		struct request *r = &j->requests[j->request_count];
-		*r = draw_request(w, i, start_ms + j->request_count++ / FANOUT_WIDTH * TICK_MS);
-		if (j->view.is_last_call && m->is_silent)
+		struct request *r = &p->requests[p->request_count];
+		*r = draw_request(w, i, start_ms + p->request_count++ / FANOUT_WIDTH * TICK_MS);
+		if (p->view.is_last_call && m->is_silent)
 			cut_short(r, start_ms + LAST_CALL_MS);
-		r->has_turn = j->state == JOB_LEADS && lead_gives_turn(&j->lead, m);
+		r->has_turn = j->state == JOB_LEADS && lead_gives_turn(&p->lead, m);
+		if (r->has_turn && note_turn(w, j, p->real[i], j->turn.sequence))
+			gives_turns = true;
 		m->asked_ms = start_ms;
 	}
+	if (gives_turns)
+		oracle_gives_turns(w, j);
 }
 
 static void deliver(struct world *w, struct job *j, struct request *r)
 {
-	struct verdict_machine *m = &j->machines[r->index];
-	struct machine *real = j->real[r->index];
-	struct channel_state body = j->body;
+	struct verdict_machine *m = &j->impl->machines[r->index];
+	struct machine *real = j->impl->real[r->index];
+	struct channel_state body = j->impl->body;
 
 	if (r->has_turn)
 		user_sees_turn(real, j);
@@ -145,9 +182,12 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 	if (!r->is_answered)
 		return;
 	r->ends_ms = w->now_ms;
-	channel_state_merge(&j->view.state, &real->held, NULL);
+	channel_state_merge(&j->impl->view.state, &real->held, NULL);
 	verdict_note_answer(m, real->power == REPLACED ? NULL : &real->status);
 	m->record = *channel_state_goal(&real->held);
+	channel_state_merge(&j->heard, &real->held, NULL);
+	if (channel_state_has_turn(&real->held, &real->at))
+		note_turn(w, j, real, real->held.staged.sequence);
 	j->has_heard[real - w->machines] = true;
 	j->heard_current[real - w->machines] = real->status.current;
 	if (!real->status.is_gone)
@@ -162,24 +202,26 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 /* Returns whether the round is over. */
 static bool advance_round(struct world *w, struct job *j)
 {
-	j->wake_ms = NEVER;
-	for (struct request *r = j->requests; r < j->requests + j->request_count; r++) {
+	j->impl->wake_ms = NEVER;
+	for (struct request *r = j->impl->requests; r < j->impl->requests + j->impl->request_count;
+		r++) {
 		if (w->now_ms >= r->arrives_ms)
 			deliver(w, j, r);
 		uint64_t next_ms = r->arrives_ms != NEVER ? r->arrives_ms : r->ends_ms;
-		if (next_ms > w->now_ms && next_ms < j->wake_ms)
-			j->wake_ms = next_ms;
+		if (next_ms > w->now_ms && next_ms < j->impl->wake_ms)
+			j->impl->wake_ms = next_ms;
 	}
-	if (j->wake_ms != NEVER)
+	if (j->impl->wake_ms != NEVER)
 		return false;
 	bool has_waited = false;
-	for (const struct request *r = j->requests; r < j->requests + j->request_count; r++) {
-		j->machines[r->index].is_silent = !r->is_answered;
+	for (const struct request *r = j->impl->requests;
+		r < j->impl->requests + j->impl->request_count; r++) {
+		j->impl->machines[r->index].is_silent = !r->is_answered;
 		has_waited = has_waited || !r->is_answered;
 	}
-	j->silent_rounds += has_waited && !j->view.is_last_call;
-	j->view.question.goal = channel_state_goal(&j->view.state);
-	j->is_in_round = false;
+	j->silent_rounds += has_waited && !j->impl->view.is_last_call;
+	j->impl->view.question.goal = channel_state_goal(&j->impl->view.state);
+	j->impl->is_in_round = false;
 	return true;
 }
 
@@ -196,9 +238,11 @@ static void sign(struct world *w, struct job *j, struct channel_state next)
 	j->has_promoted = j->has_promoted || (!r->is_staged && r->list[0] == j->list);
 	user_sees_record(w, j, r);
 	history_add(&w->history, r);
-	channel_state_merge(&j->view.state, &next, NULL);
-	channel_state_merge(&j->held, &j->view.state, NULL);
-	if (j->is_cut_at_revert && r->is_staged && lead_is_reverting(&j->lead)) {
+	j->acted_ms = w->now_ms;
+	channel_state_merge(&j->heard, &next, NULL);
+	channel_state_merge(&j->impl->view.state, &next, NULL);
+	channel_state_merge(&j->held, &j->impl->view.state, NULL);
+	if (j->is_cut_at_revert && r->is_staged && lead_is_reverting(&j->impl->lead)) {
 		j->cut_from_ms = w->now_ms;
 		j->cut_until_ms = w->now_ms + world_between(w, 20000, 55000);
 		w->jobs[1].start_ms = w->now_ms + 1000;
@@ -209,7 +253,7 @@ static void end(struct world *w, struct job *j)
 {
 	j->state = JOB_ENDED;
 	j->ended_ms = w->now_ms;
-	if (j->is_repeated && channel_state_is_staged(&j->view.state))
+	if (j->is_repeated && channel_state_is_staged(&j->heard))
 		j[1].start_ms = w->now_ms + world_between(w, 100, 90000);
 }
 
@@ -217,15 +261,14 @@ static void end(struct world *w, struct job *j)
 static bool choose_list(struct world *w, struct job *j, struct plan_request *request)
 {
 	if (j->kind != PUBLISHES) {
-		j->named = j->number ? *history_find(&w->history, j->number)
-		                     : w->jobs[0].lead.plan.record;
+		j->named = j->number ? *history_find(&w->history, j->number) : w->jobs[0].first;
 		const struct plan_name name = {j->named.sequence, .aborts = j->kind == ABORTS};
-		if (plan_find_named(&j->view, &w->history, &name, request) == PLAN_ALLOWED)
+		if (plan_find_named(&j->impl->view, &w->history, &name, request) == PLAN_ALLOWED)
 			return true;
 		oracle_job_plans(w, j, NULL);
 		return false;
 	}
-	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view, &w->history);
+	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->impl->view, &w->history);
 	if (j->list == 0)
 		oracle_job_rolls_back(w, j, list);
 	if (!list || list[0] == 0)
@@ -237,9 +280,16 @@ static bool choose_list(struct world *w, struct job *j, struct plan_request *req
 
 static void note_begin(struct world *w, struct job *j, const struct record *own)
 {
+	const struct record *newest = channel_state_goal(&j->heard);
+
+	/* A later job may have led the fleet away from the rollback. */
+	if (newest->list[0] != OLDEST && newest->previous[0] != OLDEST)
+		j->has_heard_rollback = false;
 	j->has_begun = true;
+	j->first = j->last = *own;
+	j->screen.ways = way_out_of_lead(&j->impl->lead, &j->impl->view, &w->history);
 	j->leads_back = own->list[0] == own->previous[0];
-	j->reverts = j->leads_back && own->list[0] == j->view.state.record.list[0];
+	j->reverts = j->leads_back && own->list[0] == j->impl->view.state.record.list[0];
 	w->last_begun = j;
 }
 
@@ -248,7 +298,7 @@ static void begin(struct world *w, struct job *j)
 	struct plan_request request = {.in_batches = j->options.batch != 0};
 
 	/* It knows no release, or cannot ask the directory. */
-	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup ||
+	if (j->impl->view.state.record.sequence == 0 || !j->impl->view.question.has_lookup ||
 		!choose_list(w, j, &request)) {
 		end(w, j);
 		return;
@@ -258,18 +308,19 @@ static void begin(struct world *w, struct job *j)
 	request.id = plan_make_id(rng_u64(&w->rng));
 	if (j->has_old_id)
 		request.id.b[0] = 0;
-	j->lead = (struct lead){request.id, j->options.wait_ms,
+	j->impl->lead = (struct lead){request.id, j->options.wait_ms,
 		.batch = {j->options.batch, j->options.is_percent, j->stops,
 			.stop_after = w->stop_after}};
-	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);
+	const struct plan plan = plan_release(
+		&j->impl->view, &request, w->now_ms / 1000 - j->behind_s);
 	j->was_refused = j->stops &&
-	                 plan_check_hold(&j->view, &plan, w->stop_after) != PLAN_ALLOWED;
-	oracle_job_plans(w, j, j->was_refused ? NULL : &plan);
+	                 plan_check_hold(&j->impl->view, &plan, w->stop_after) != PLAN_ALLOWED;
+	oracle_job_plans(w, j, j->was_refused ? NULL : &plan.record);
 	if (j->was_refused) {
 		end(w, j);
 		return;
 	}
-	lead_begin(&j->lead, &j->view, &plan);
+	lead_begin(&j->impl->lead, &j->impl->view, &plan);
 	j->state = JOB_LEADS;
 	note_begin(w, j, &plan.record);
 	oracle_job_begins(w, j);
@@ -278,47 +329,60 @@ static void begin(struct world *w, struct job *j)
 		sign(w, j,
 			plan.record.is_staged ? (struct channel_state){.staged = plan.record}
 					      : plan.release);
-	j->wake_ms = w->now_ms;
+	j->impl->wake_ms = w->now_ms;
 }
 
-static size_t count_turns(const struct job *j)
+static void conclude(struct world *w, struct job *j)
 {
-	size_t count = 0;
+	const struct publisher *p = j->impl;
 
-	for (size_t i = 0; i < j->view.count; i++) {
-		const struct verdict_machine *m = &j->machines[i];
-		count += turn_is_given(m->turn) && !addr_equal(&m->record.machine, &m->at) &&
-		         !m->is_silent;
-	}
-	return count;
+	world_trace(w, "publisher %zu ends (%d, cause %d, hold %d)", (size_t)(j - w->jobs),
+		p->lead.end, p->lead.cause, p->lead.batch.hold);
+	j->has_concluded = true;
+	j->screen.ways = way_out_of_lead(&p->lead, &p->view, &w->history);
+	j->screen.end = p->lead.end;
+	j->screen.outcome = lead_outcome(&p->lead, &p->view);
+	user_sees_end(w, j);
+	oracle_job_ends(w, j);
+	oracle_mishap_job_ends(w, j);
+	end(w, j);
 }
 
 static void decide(struct world *w, struct job *j)
 {
-	size_t turns = count_turns(j);
-	bool had_cause = j->lead.cause != BATCH_NO_FAILURE;
+	struct publisher *p = j->impl;
+	bool had_cause = j->screen.cause != BATCH_NO_FAILURE;
 	enum lead_step step = lead_next(
-		&j->lead, &j->view, w->now_ms, w->now_ms / 1000 - j->behind_s);
+		&p->lead, &p->view, w->now_ms, w->now_ms / 1000 - j->behind_s);
 
-	j->wake_ms = j->lead.poll_ms;
-	if (!had_cause && j->lead.cause == BATCH_REFUSED)
+	p->wake_ms = p->lead.poll_ms;
+	j->screen.cause = p->lead.cause;
+	j->screen.culprit = p->real[p->lead.culprit];
+	if (!had_cause && j->screen.cause == BATCH_REFUSED)
 		oracle_notes_refusal(w, j);
-	if (step == LEAD_POLL && count_turns(j) > turns)
-		oracle_gives_turns(w, j);
-
-	if (step == LEAD_END) {
-		world_trace(w, "publisher %zu ends (%d, cause %d, hold %d)", (size_t)(j - w->jobs),
-			j->lead.end, j->lead.cause, j->lead.batch.hold);
-		j->has_concluded = true;
-		enum lead_outcome outcome = lead_outcome(&j->lead, &j->view);
-		user_sees_end(w, j, outcome);
-		oracle_job_ends(w, j, outcome);
-		oracle_mishap_job_ends(w, j);
-		end(w, j);
-	} else if (step != LEAD_POLL) {
-		oracle_signs(w, j, step);
-		sign(w, j, j->lead.next);
+	if (step == LEAD_POLL) {
+		user_sees_round(w, j);
+	} else if (step == LEAD_END) {
+		conclude(w, j);
+	} else {
+		j->last = p->lead.own;
+		oracle_signs(w, j);
+		sign(w, j, p->lead.next);
 	}
+}
+
+static void start(struct world *w, struct job *j)
+{
+	struct publisher *p = j->impl = &publishers[j - w->jobs];
+
+	memset(p, 0, offsetof(struct publisher, requests));
+	j->state = JOB_LISTENS;
+	j->options = (struct options){
+		w->batch, w->wait_ms, w->expected, w->is_percent, w->ignores_unreachable};
+	j->heard = w->gossip;
+	p->view = (struct fleet_view){w->gossip,
+		{NULL, w->expected, w->ignores_unreachable, .channel_age_s = 86400},
+		.machines = p->machines};
 }
 
 void job_tick(struct world *w, struct job *j)
@@ -336,21 +400,15 @@ void job_tick(struct world *w, struct job *j)
 		end(w, j);
 		return;
 	}
-	if (j->state == JOB_UNBORN) {
-		j->state = JOB_LISTENS;
-		j->options = (struct options){
-			w->batch, w->wait_ms, w->expected, w->is_percent, w->ignores_unreachable};
-		j->view = (struct fleet_view){w->gossip,
-			{NULL, w->expected, w->ignores_unreachable, .channel_age_s = 86400},
-			.machines = j->machines};
-	}
-	if (w->now_ms < j->wake_ms)
+	if (j->state == JOB_UNBORN)
+		start(w, j);
+	if (w->now_ms < j->impl->wake_ms)
 		return;
 	if (j->state == JOB_CHECKS_LIST)
 		begin(w, j);
 	if (j->state == JOB_ENDED)
 		return;
-	if (!j->is_in_round)
+	if (!j->impl->is_in_round)
 		begin_round(w, j);
 	if (!advance_round(w, j))
 		return;
@@ -359,5 +417,5 @@ void job_tick(struct world *w, struct job *j)
 		return;
 	}
 	j->state = JOB_CHECKS_LIST;
-	j->wake_ms = w->now_ms + world_between(w, 0, j->start_ms < START_MS + 200 ? 0 : 1000);
+	j->impl->wake_ms = w->now_ms + world_between(w, 0, j->start_ms < START_MS + 200 ? 0 : 1000);
 }

@@ -103,7 +103,7 @@ class Commands(channel_site.Site):
         self.assertEqual(self.typed, {command.text for command in self.commands})
 
     def test_2_then_a_release_that_keeps_its_machine_down_stops_at_the_first(self):
-        """The time runs out long after the directory has forgotten that machine."""
+        """Half of the time runs out after the directory has forgotten that machine."""
         self.write("bad")
         run = self.first.type("dht", "-o", "json", "publish", self.variables["channel"], SOURCE,
                               "--batch", "1", "--wait", "60s", seconds=lab.BOOT, check=False)

@@ -9,7 +9,6 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order
 """
 import json
 import re
-import signal
 import time
 
 import days
@@ -125,8 +124,8 @@ class Reboots(Balanced):
         self.serve("one", "one", "one")
 
     def goes_back_with_a_loss(self, what, end, count, action="poweroff", wait_s=1800):
-        """The first machine stays down. The job cannot vouch for it, so the user repeats the job
-        without that machine."""
+        """The first machine stays down. The job cannot vouch for it, and fails as soon as the
+        others are done. The user repeats the job without that machine."""
         with self.no_request_fails(f"{what} that loses a machine in a {action}"):
             job, self.lost = self.start_armed(end, f" --expect 2 --wait {wait_s}s")
             self.take_down(job, self.lost, action)
@@ -134,8 +133,9 @@ class Reboots(Balanced):
             self.next_turn(job)
             self.assertLess(time.monotonic() - gone, wait_s / 2 + DRAIN_S, job.printed())
             self.reboot_next(job, count - 1)
-            job.send(signal.SIGTERM)
-            self.ends(job, -signal.SIGTERM)
+            # With a short --wait, a slow reboot of the other machine may give another message.
+            said = [f"would not help: {self.lost.address}"] if action == "poweroff" else []
+            self.ends_without_a_turn(job, 7, *said)
             job = self.start(end, f" --expect 2 --ignore {self.lost.address}")
             self.ends_without_a_turn(job, 0)
         self.bring_back()
@@ -155,7 +155,7 @@ class Reboots(Balanced):
     def test_4_a_rollout_that_loses_a_machine_takes_no_other_one_down(self):
         self.write("deadly")
         with self.no_request_fails("a rollout that loses a machine in a poweroff"):
-            job, self.lost = self.start_armed(PUBLISH, " --expect 2 --wait 30s")
+            job, self.lost = self.start_armed(PUBLISH, " --expect 2 --wait 30m")
             self.take_down(job, self.lost, "poweroff")
             self.ends_without_a_turn(job, 7, f"{self.lost.address} is not back")
         self.bring_back()

@@ -91,7 +91,9 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	/* A machine that is back and fails for good stops a revert only if others still wait. */
 	if (t->back_failing > 0 && t->by_turn[TURN_AWAITED] > 0)
 		b->failure = BATCH_TURN_FAILED;
-	bool has_all = b->knows_fleet && has_enough(b, v) && b->failure == BATCH_NO_FAILURE;
+	/* The release also stands if an expected machine has shut down after its turn. */
+	bool had_enough = has_enough(b, v) || (t->turns > 0 && t->turns >= expected);
+	bool has_all = b->knows_fleet && had_enough && b->failure == BATCH_NO_FAILURE;
 	size_t open = count_open(t->by_turn);
 	/* The others may need this machine for the files, and a turn may yet fail or succeed. */
 	if (has_all && t->refusing > 0 && t->loading + open == 0)

@@ -14,8 +14,8 @@
  * runs again, but at most for half of --wait, and not if it has said that it powers off. It keeps
  * its place in the batch and in the verdict: for any publisher, in either direction, and in spite
  * of --ignore unreachable. After that it counts only against the files of that turn, whose rollout
- * cannot finish. A way back, or a rollout with --ignore unreachable, passes over such machines
- * until more than one batch is lost.
+ * or verdict fails at once. A way back, or a rollout with --ignore unreachable, first passes over
+ * such machines until more than one batch is lost.
  *
  * Before it gives out turns, the publisher asks all machines again. No machine gets a turn while
  * something would keep the rollout from finishing, or while this publisher may be cut off from the
@@ -110,7 +110,8 @@ struct batch_tally {
 	 * expected to recover. */
 	size_t back_failing;
 	/* The turns that any publisher has given, and those of them that have not succeeded yet.
-	 * They include machines that have shut down since. */
+	 * They include machines that have shut down since, but one that is passed over is not open.
+	 */
 	size_t turns, open_turns;
 	/* Of the machines that still need a turn: those that lack files, those that run an earlier
 	 * staged release, and those that are fit. */

@@ -208,13 +208,12 @@ static enum lead_step abort_release(const struct moment *at)
 
 /* ---- Phases ---- */
 
-/* Returns the index of a follower that rejects the fleet's goal. There must be one. */
+/* Returns the index of a follower that is hopeless. There must be one. */
 static size_t find_refuser(const struct fleet_view *v)
 {
 	const struct verdict_machine *m = v->machines;
 
-	while (verdict_state(&v->question, m) != VERDICT_AT_WORK ||
-		!follower_rejects(&m->status, v->question.goal))
+	while (!verdict_is_hopeless(&v->question, m))
 		m++;
 	return (size_t)(m - v->machines);
 }

@@ -40,6 +40,8 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 
 const char *obstacle_rejection(const struct verdict_machine *m)
 {
+	if (m->is_silent)
+		return "is not back from a shutdown in its turn";
 	return m->status.refuses ? "refuses the release" : "has given up";
 }
 
@@ -55,7 +57,7 @@ struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct ver
 	case TROUBLE_SILENT:
 	case TROUBLE_LEAVING:
 		if (m->is_away || (m->is_leaving && m->past.owes_turn))
-			return of_machine(v, m, "is not back from a shutdown in its turn",
+			return of_machine(v, m, obstacle_rejection(m),
 				"wait for it, or find out what keeps it down");
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
 	case TROUBLE_STOPPED:
@@ -200,6 +202,8 @@ static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_v
 {
 	const struct verdict_machine *m = &v->machines[l->culprit];
 
+	if (m->trouble == TROUBLE_LEAVING)
+		return obstacle_of_trouble(v, m);
 	if (m->is_silent)
 		return obstacle("find out whether the release has crashed that machine, and bring "
 				"the machine back",

@@ -104,6 +104,25 @@ class Shutdowns(Comings):
         self.origin.publish("--batch", 1, "--wait", "1h", files={"a": b"3"})
         self.have(others, {"a": b"3"})
 
+    def test_its_rollout_fails_without_waiting_for_it(self):
+        self.off.touch()
+        publisher, canary, _ = self.canary_leaves("--wait", "1h")
+        self.expire(canary)
+        said = self.ends(publisher, 7)
+        self.assertIn(f"aborted: {canary.ip} {AWAY}", said)
+        self.assertEqual(self.rows(), [[canary.ip, "2", "start"]])
+
+    def test_a_rollback_fails_as_soon_as_the_others_are_done(self):
+        self.off.touch()
+        nodes = self.fleet(2)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.hold(3).touch()
+        publisher = self.origin.sign("--rollback", "--batch", 1, "--wait", "1h")
+        node, others = self.leaves_in_turn(nodes, 3, publisher)
+        self.expire(node)
+        self.assertIn(f"waiting would not help: {node.ip} {AWAY}", self.ends(publisher, 7))
+        self.have(others, self.first)
+
     def test_after_half_of_the_wait_it_counts_only_against_its_files(self):
         canary, others = self.canary_is_gone()
         for _ in range(2):

@@ -293,9 +293,45 @@ static void only_a_finished_or_held_release_is_a_success(void **)
 			lead_has_succeeded(&lead), lead.end == LEAD_DONE || lead.end == LEAD_HELD);
 }
 
+static void a_rollout_fails_when_a_machine_has_been_away_for_half_of_the_wait(void **)
+{
+	for (int is_hold = 0; is_hold < 2; is_hold++) {
+		begin_hold(2);
+		lead.batch.stops = bed.view.question.ignores_unreachable = is_hold;
+		assert_string_equal(turns("rr"), "x-");
+		bed.shutdown_ms = bed.now_ms;
+		assert_int_equal(outcome("Wr"), LEAD_REVERT);
+		assert_int_equal(lead.cause, BATCH_TURN_FAILED);
+		assert_int_equal((bed.now_ms - bed.shutdown_ms) / 1000, WAIT_MS / 2000);
+	}
+}
+
+static void so_does_the_verdict_of_a_rollback_and_after_a_power_off_it_fails_at_once(void **)
+{
+	bed_init();
+	publish('z', 1);
+	assert_string_equal(turns("rr"), "x-");
+	bed.shutdown_ms = bed.now_ms;
+	poll_for("Wr", WAIT_MS / 2 + 1000);
+	assert_int_equal(outcome("Wc"), LEAD_PROMOTE);
+	assert_int_equal(next("Wc"), LEAD_END);
+	assert_true(lead.end == LEAD_NOT_DONE && lead.culprit == 0);
+
+	bed_init();
+	publish('z', 1);
+	assert_string_equal(turns("r-"), "x-");
+	poll_for("Ur", 1000);
+	assert_int_equal(outcome("Pc"), LEAD_PROMOTE);
+	assert_int_equal(ending("Pc"), LEAD_NOT_DONE);
+	assert_true(bed.now_ms - lead.began_ms < WAIT_MS / 2);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_rollout_fails_when_a_machine_has_been_away_for_half_of_the_wait),
+		cmocka_unit_test(
+			so_does_the_verdict_of_a_rollback_and_after_a_power_off_it_fails_at_once),
 		cmocka_unit_test(a_release_is_reverted_only_when_the_machines_work_again),
 		cmocka_unit_test(a_machine_that_reboots_on_its_way_back_is_awaited),
 		cmocka_unit_test(machines_that_cannot_return_by_themselves_are_not_awaited),
