@@ -310,4 +310,5 @@ FAULTS = [Fault(*row) for row in (
      "from its end", 55),
     ("gives turns beside a machine that catches up", TALLY, "|| is_catching_up(s, m)", "", NO_TURN,
      2741),
+    ("overlooks its command after a reboot", TALLY, "&& !has_resumed", "", "has had no turn", 9613),
 )]

@@ -38,7 +38,7 @@
  *
  * A machine is fit if the former release has worked there until this rollout. A newcomer has joined
  * after the canary, and its command has not succeeded yet. Its installation may not be finished, so
- * it gets no turn, and the others do not wait for its command.
+ * it gets no turn, and the others do not wait for its command, unless that goes on after a reboot.
  *
  * An autoscaler may add machines faster than they download, so that a rollout would never end. If
  * only such machines are left when --wait ends, the batches go into overtime: those that have the
