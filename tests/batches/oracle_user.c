@@ -135,6 +135,10 @@ void user_sees_switch(struct world *w, struct machine *m)
 	m->had_turn = has_turn;
 	m->last_batch = 0;
 	m->fit_ms = MIN(m->fit_ms, w->now_ms);
+	/* A way back, and --ignore unreachable, go on until more than one batch is lost. */
+	bool goes_on = (w->last_begun && w->last_begun->options.ignores_unreachable) ||
+	               m->state.staged.list[0] == m->state.staged.previous[0];
+	m->victims_max = batch * (goes_on ? 2 : 1);
 	/* UNKNOWABLE: that another job signs the same number at the same moment. */
 	if (m->is_taken_out || !is_serving || m->current.sequence == w->disputed)
 		return;
@@ -142,10 +146,6 @@ void user_sees_switch(struct world *w, struct machine *m)
 	m->has_missed = has_missed;
 	m->switched_ms = w->now_ms;
 	m->taken_by = w->last_begun;
-	/* A way back, and --ignore unreachable, go on until more than one batch is lost. */
-	bool goes_on = m->taken_by->options.ignores_unreachable ||
-	               m->state.staged.list[0] == m->state.staged.previous[0];
-	m->victims_max = batch * (goes_on ? 2 : 1);
 	/* UNKNOWABLE: that a hook has succeeded, or a machine has come back, since the last round.
 	 */
 	if (m->serving_ms + NOTICE_MS > w->now_ms && (m->was_late || m->back_ms == m->serving_ms))
@@ -427,7 +427,7 @@ void user_sees_round(struct world *w, const struct job *j)
 		m < w->machines + w->count && rest_ms < w->now_ms; m++) {
 		rest_ms = MAX(rest_ms, find_rest_ms(w, j, m));
 		down += m->power == SHUT_DOWN;
-		suspects += m->power == SHUT_DOWN && j->first.is_staged &&
+		suspects += m->power == SHUT_DOWN && j->first.is_staged && m->had_turn &&
 		            m->left_in_hook == j->list && !m->is_ignored &&
 		            !j->options.ignores_unreachable;
 	}
