@@ -232,7 +232,8 @@ void conns_check(struct conns *c, uint64_t now_ms)
 	struct link *next;
 
 	pthread_mutex_lock(&c->lock);
-	while (!link_alone(&c->idle) && now_ms - conn_of(c->idle.next)->since_ms >= c->idle_ms)
+	/* A connection may have come after the caller read the clock. */
+	while (!link_alone(&c->idle) && now_ms >= conn_of(c->idle.next)->since_ms + c->idle_ms)
 		end(c, conn_of(c->idle.next));
 	for (struct link *l = c->idle.next; c->retired && l != &c->idle; l = next) {
 		next = l->next;

@@ -95,6 +95,7 @@ static void idle_ones_end(void **)
 	conns_check(&conns, 9000);
 	assert_false(ended(&ends[1]));
 	conns_set_idle(&conns, &ends[1].conn, 9000);
+	conns_check(&conns, 8999); /* this thread has read the clock earlier */
 	conns_check(&conns, 9999);
 	assert_false(ended(&ends[1]));
 	conns_check(&conns, 10000);
