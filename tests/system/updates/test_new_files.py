@@ -75,8 +75,8 @@ class NewFiles(SafetyTest):
     def test_a_file_system_without_unnamed_files(self):
         name = self.publish(TREE, MODES)
         path = self.releases[name] / "SHA256SUMS"
-        # Before that, the fetch opens the folder and its lock.
-        with self.stopped_at(faulty.OPEN, 3, "--list", path, error=errno.EOPNOTSUPP):
+        # Before that, the fetch opens the folder, its lock, and the folder again for the cache.
+        with self.stopped_at(faulty.OPEN, 4, "--list", path, error=errno.EOPNOTSUPP):
             pass
         self.is_release(name)
         self.assertEqual(self.renamed(), {"a", "b", "empty", "run"})
