@@ -112,10 +112,10 @@ static void serve(struct crowd *c, const struct rig_sent *s)
 	if (c->lives[s->out.server] == 0 || is_lost(c) || is_lost(c))
 		return;
 	c->lives[s->out.server]--;
-	for (uint8_t i = 0; i < rig_hashes(s); i++) {
+	for (size_t i = 0; i < rig_hashes(s); i++) {
 		uint8_t bytes[RIG_DATAGRAM];
 		struct writer w = writer_of(bytes, sizeof(bytes));
-		write_u8(&w, i);
+		write_u8(&w, (uint8_t)i);
 		write_page(c, &s->m.lookup, &w);
 		struct msg m = {MSG_PROVIDERS, .providers.sections = {bytes, writer_used(&w)}};
 		rig_answer(&c->rig, s, &m);
