@@ -190,7 +190,9 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 		if (it->state == ITEM_MISSING)
 			continue;
 		const char *name = item_path(it, path);
-		agent_client_arrived(&l->agent, job->sha256, name, &it->seen);
+		/* A guest's line is public, and the guest may have been admitted since it began. */
+		if (!l->agent.is_public || update_is_public(u, first))
+			agent_client_arrived(&l->agent, job->sha256, name, &it->seen);
 		if (snprintf(whole, sizeof(whole), "%s/%s", u->target->path, name) < PATH_MAX)
 			fetch_observe(&u->fetcher->fetch, NULL, whole);
 	}
