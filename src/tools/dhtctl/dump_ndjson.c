@@ -117,7 +117,7 @@ void dump_ndjson_add(struct dump_writer *w, struct span hash, const struct recor
 {
 	char line[RECORD_LINE_MAX];
 
-	fwrite(line, 1, format_record(line, w->time_ms, hash, r), w->file);
+	fwrite_unlocked(line, 1, format_record(line, w->time_ms, hash, r), w->file);
 }
 
 void dump_ndjson_end(struct dump_writer *w)

@@ -46,20 +46,13 @@ void swarms_add(struct swarms *s, const struct swarms *more)
 		swarms_rank(s, &more->largest[i]);
 }
 
-static bool is_blocked(const struct table *t, const struct entry *e)
-{
-	if (!atomic_load(&t->filter))
-		return false;
-	struct table_key key = entry_table_key(e);
-	return table_blocks(t, &key);
-}
-
 static void count_entry(struct swarms *s, struct table *t, const struct entry *e, uint32_t now)
 {
 	struct swarm_size one = {};
 	struct provread r;
 
-	if (e->key_len != TRACKER_HASH_LEN || is_blocked(t, e))
+	if (e->key_len != TRACKER_HASH_LEN ||
+		table_blocks_hash(t, (struct span){e->key, e->key_len}))
 		return;
 	table_read_entry(t, e, now, &r);
 	for (enum family f = 0; f < FAMILIES; f++) {

@@ -151,6 +151,14 @@ bool table_blocks(const struct table *t, const struct table_key *key)
 	return f && hash_filter_blocks(f, key);
 }
 
+bool table_blocks_hash(const struct table *t, struct span hash)
+{
+	if (!atomic_load(&t->filter))
+		return false;
+	struct table_key key = table_key_of(hash);
+	return table_blocks(t, &key);
+}
+
 struct table_key table_key_of(struct span hash)
 {
 	struct table_key key = {.hash = hash};

@@ -159,6 +159,9 @@ void table_set_filter(struct table *t, const struct hash_filter *f);
 /* Whether the filter blocks this hash. */
 bool table_blocks(const struct table *t, const struct table_key *key);
 
+/* The same for a caller that has no key. It computes one only if there is a filter. */
+bool table_blocks_hash(const struct table *t, struct span hash);
+
 /* Computes the key of a hash of 1 to 64 bytes. A pure function. */
 struct table_key table_key_of(struct span hash);
 

@@ -100,12 +100,12 @@ static bool put_items(struct export *e, struct saved_writer *w)
 	for (; e->at < e->count; e->at++) {
 		struct record_item *item = &e->items[e->at];
 		struct record r = item->record;
-		struct table_key key = table_key_of((struct span){item->hash, item->hash_len});
+		struct span hash = {item->hash, item->hash_len};
 
-		if (table_blocks(e->table, &key))
+		if (table_blocks_hash(e->table, hash))
 			continue;
 		r.expiry_ms += e->wall_ms - e->mono_ms;
-		if (!saved_add(w, key.hash, &r))
+		if (!saved_add(w, hash, &r))
 			return false;
 		e->records++;
 	}

@@ -90,9 +90,7 @@ static void hide_blocked(struct swarms *s, const struct table *t)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->largest_count; i++) {
-		struct table_key key = table_key_of(
-			(struct span){s->largest[i].hash, TRACKER_HASH_LEN});
-		if (!table_blocks(t, &key))
+		if (!table_blocks_hash(t, (struct span){s->largest[i].hash, TRACKER_HASH_LEN}))
 			s->largest[kept++] = s->largest[i];
 	}
 	s->largest_count = kept;
