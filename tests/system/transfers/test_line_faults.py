@@ -64,6 +64,15 @@ class Zones(LineFaultTest):
     def test_a_far_holder_heads_the_line_of_a_release(self):
         self.forms_a_line(is_release=True)
 
+    def test_a_release_is_refused_so_often_that_it_pauses_before_its_first_file(self):
+        self.origin()
+        self.list = self.folder / "source/SHA256SUMS"
+        for _ in range(30):
+            self.refuse_nearby(self.list.read_bytes())
+        machine, = self.machines(1, "--zone", "near")
+        self.fetch(machine)
+        self.finish(machine)
+
 
 class NoServer(LineFaultTest):
     def goes_on(self, is_release, victim):
