@@ -9,6 +9,7 @@ import shutil
 import subprocess
 
 import lab
+import raw
 import seeded
 from channels import ChannelsTest, Node, write
 
@@ -42,14 +43,14 @@ class UnchangedFiles(ChannelsTest):
         self.assertLess(self.calls("/hashes>")["pread64"], FILES // 2)
 
     def test_the_record_goes_out_before_its_announcement(self):
-        """No datagram lies between asking the followers and telling them."""
         node, = self.followers(1)
         node.reaches(1)
-        self.origin.publish(self.origin.source, before=("strace", "-yy", "-o", self.trace),
+        self.origin.publish(self.origin.source, before=("strace", "-x", "-yy", "-o", self.trace),
                             env=self.traced["env"])
-        sent = re.findall(r"^(?:send|write)\w*\(\d+<(UDP|TCP).*?(GET|POST|$)",
-                          self.trace.read_text(), re.M)
-        self.assertEqual(sent[sent.index(("TCP", "POST")) - 1], ("TCP", "GET"))
+        trace = self.trace.read_text()
+        record = re.search(r'<TCP.*"POST /v1/channel/', trace)
+        announcement = re.search(rf'<UDP.*iov_base="\\x{raw.ANNOUNCE:02x}', trace)
+        self.assertLess(record.start(), announcement.start())
 
     def test_the_follower_links_it_and_never_opens_it(self):
         node = Node(self)
