@@ -19,8 +19,9 @@ LIST = "tests/sim/mutants.list"
 HEADER = "tests/sim/mutant.h"
 SIMULATOR = "tests/sim/dhtsim"
 # The files that are needed to configure the copy, and to build the simulator in it.
-SOURCES = ("bootstrap", "configure.ac", "Makefile.am", "*/local.mk", "src/**/local.mk",
-           "tests/**/local.mk", "src/client/dht.pc.in", "src/**/*.[ch]", "tests/**/*.[ch]")
+SOURCES = ("bootstrap", "configure.ac", ".ci/compiler", "Makefile.am", "*/local.mk",
+           "src/**/local.mk", "tests/**/local.mk", "src/client/dht.pc.in", "src/**/*.[ch]",
+           "tests/**/*.[ch]")
 
 
 @dataclasses.dataclass
