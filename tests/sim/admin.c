@@ -499,9 +499,9 @@ static bool any_is_busy(const struct sim *s)
 static bool is_draining(const struct sim *s)
 {
 	const struct admin *a = s->admin;
-	const struct step *last = &a->steps[a->count - 1];
+	const struct step *last = a->count > 0 ? &a->steps[a->count - 1] : NULL;
 
-	return a->count > 0 && last->deed == DEED_DRAIN && is_busy(s, last);
+	return last && last->deed == DEED_DRAIN && is_busy(s, last);
 }
 
 static void go_on(struct sim *s)
