@@ -252,6 +252,13 @@ class Silent(ChannelsTest):
         for _ in range(2):
             self.publish(**files)
             releases.append(self.node.current.resolve())
+
+        def has_all():
+            found = self.node.metrics()
+            return (found["dht_share_files_bytes"] > 6 * self.SIZE and
+                    found["dht_share_files"] == found["dht_share_hashed_files"])
+
+        lab.wait_for(has_all, "the three large files of both releases are hashed")
         self.mount("a", releases[0])
         self.mount("b", releases[1])
         for data in files.values():
