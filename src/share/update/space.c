@@ -42,7 +42,10 @@ static uint64_t extent_bytes(int fd, uint32_t flags)
 {
 	union {
 		struct fiemap map;
-		char room[sizeof(struct fiemap) + EXTENTS * sizeof(struct fiemap_extent)];
+		struct { /* older kernel headers give map.fm_extents a length of 0 */
+			char head[sizeof(struct fiemap)];
+			struct fiemap_extent extents[EXTENTS];
+		};
 	} u = {};
 	uint64_t bytes = 0;
 
@@ -52,7 +55,7 @@ static uint64_t extent_bytes(int fd, uint32_t flags)
 		if (ioctl(fd, FS_IOC_FIEMAP, &u.map) != 0)
 			break;
 		for (size_t i = 0; i < u.map.fm_mapped_extents; i++) {
-			const struct fiemap_extent *e = &u.map.fm_extents[i];
+			const struct fiemap_extent *e = &u.extents[i];
 			if (e->fe_flags & flags)
 				bytes += e->fe_length;
 			u.map.fm_start = e->fe_logical + e->fe_length;
