@@ -152,12 +152,17 @@ class Steps(unittest.TestCase):
                          {"Type": "notify", "WatchdogUSec": "10s"})
         self.type(self.followers[0], f"dht -S {self.first.address} ping", root=False)
         self.first.system.put(re.search(r'password = "(.*?)"', CONF)[1], "/root/word", mode=0o600)
+        self.exit_and_start()
+
+    def exit_and_start(self):
         self.type(self.first, "dht exit --password-file word")
         self.wait_until_stopped(self.first)
         self.type(self.first, "systemctl start dht")
 
     def test_04_a_cluster(self):
+        """From here on, the client asks its own server over loopback."""
         self.type_and_remember(self.take("dhtctl init"), "TOKEN", r"dht1\.\S+")
+        self.exit_and_start()
 
     def test_05_a_first_release(self):
         # The bad release removes this file, so the reader has to be asked for it.
