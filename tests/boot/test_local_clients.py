@@ -111,6 +111,12 @@ class LocalClients(unittest.TestCase):
         run = type_as_user("dht", "put", "aa", check=False)
         self.assertEqual(run.returncode, 78)
         self.assertIn(KEY, run.stderr)
+        # The guide's remedy is a key in the user's own settings.
+        type_as_user("sh", "-ec", "umask 077; mkdir -p ~/.config/dht; cd ~/.config/dht; "
+                     "cat > own.key; printf '[default]\\nkey = own.key\\n' > client.ini",
+                     stdin=self.first.read(KEY))
+        self.first.type("install", "-d", "-o", terminal.USER, "/srv/models/ci")
+        type_as_user("sh", "-ec", "echo built > /srv/models/ci/file; dht publish ci /srv/models/ci")
 
     def test_5_a_server_that_has_gone_for_good(self):
         self.third.type("systemctl", "stop", "dht")
