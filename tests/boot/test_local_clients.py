@@ -114,7 +114,7 @@ class LocalClients(unittest.TestCase):
         # The guide's remedy is a key in the user's own settings.
         type_as_user("sh", "-ec", "umask 077; mkdir -p ~/.config/dht; cd ~/.config/dht; "
                      "cat > own.key; printf '[default]\\nkey = own.key\\n' > client.ini",
-                     stdin=self.first.read(KEY))
+                     stdin=self.first.type("cat", KEY).stdout)
         self.first.type("install", "-d", "-o", terminal.USER, "/srv/models/ci")
         type_as_user("sh", "-ec", "echo built > /srv/models/ci/file; dht publish ci /srv/models/ci")
 
