@@ -41,6 +41,16 @@ SERVICES = {
     "dht-share": (("dht", "share", "--check"), "/etc/dht/share.conf.d/zz.conf",
                   ('share: {{ key_file = "{}"; }};',)),
 }
+# The journal stands still until the server has ended, or sleeps with unread lines.
+START_WITH_A_SLOW_JOURNAL = """
+journal=$(systemctl show --value -p MainPID systemd-journald)
+kill -STOP $journal
+trap "kill -CONT $journal" EXIT
+systemctl start --no-block dht
+until systemctl -q is-failed dht ||
+    { ss -Hxap | awk '/"dhtd"/ && $4 > 0' | grep . && ps -C dhtd -o state= | grep S; }
+do sleep 0.05; done
+"""
 HOME = "/home/user"
 WATCHED = "/etc /home /root /srv /tmp /var/tmp"
 
@@ -157,6 +167,16 @@ class Hints(unittest.TestCase):
                            f"chmod {mode:o} {path}")
                 last = self.follow_hints(unit, SERVICES[unit][2][0], path, ["/etc/dht/keys"])
                 self.restore(unit, last)
+
+    def test_the_reason_is_in_the_log_of_the_unit_though_the_journal_is_slow(self):
+        self.shell("systemctl stop dht; systemctl reset-failed")
+        self.configure("dht", SERVICES["dht"][2][1], "/etc/dht/late")
+        self.shell(START_WITH_A_SLOW_JOURNAL)
+        lab.wait_for(lambda: self.host.system.show("dht", "ActiveState")["ActiveState"] == "failed",
+                     "the server fails")
+        said = [entry["MESSAGE"] for entry in self.host.system.journal("dht")]
+        self.restore("dht")
+        self.assertIn("/etc/dht/late", "\n".join(said))
 
     def test_a_link_to_a_file_in_a_home_folder(self):
         self.shell(f"echo aa01 >{HOME}/keys/list; ln -s {HOME}/keys/list /etc/dht/list")

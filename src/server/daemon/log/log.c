@@ -21,7 +21,8 @@
 #include "sys/fd.h"
 #include "sys/nowait.h"
 
-#define GATE_MS 1000
+#define GATE_MS  1000
+#define FLUSH_MS 5000
 
 /* The longest formatted log line. In JSON each character of the message and the fields may need a
  * backslash before it. */
@@ -88,6 +89,12 @@ void log_open(void)
 		close(out.stderr_fd);
 	out.stderr_fd = nowait_open(STDERR_FILENO);
 	pthread_mutex_unlock(&out.lock);
+}
+
+void log_flush(void)
+{
+	if (out.journal_fd >= 0)
+		log_out_wait(out.journal_fd, LOG_OUT_JOURNAL, FLUSH_MS);
 }
 
 void log_set_form(enum log_form form)

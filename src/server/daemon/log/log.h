@@ -48,6 +48,10 @@ extern const char *const log_form_names[];
  * error. */
 void log_open(void);
 
+/* Call it before an exit with an error, when no other thread logs. The journal looks up a line's
+ * unit in /proc, so `journalctl -u` would miss the lines that it reads after the exit. */
+void log_flush(void);
+
 /* Sets the format of lines on standard error. The default is LOG_FORM_PLAIN. */
 void log_set_form(enum log_form form);
 void log_set_level(enum log_level level);

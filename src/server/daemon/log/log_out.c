@@ -3,7 +3,10 @@
 
 #include "daemon/log/log_out.h"
 
+#include <linux/sockios.h>
+#include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -19,4 +22,14 @@ bool log_out_journal(int fd, const char *path, struct iovec *pieces, size_t coun
 
 	strncpy(to.sun_path, path, sizeof(to.sun_path) - 1);
 	return sendmsg(fd, &h, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
+}
+
+/* The journal ignores an empty datagram, and reads it only when it has handled those before it. */
+void log_out_wait(int fd, const char *path, unsigned limit_ms)
+{
+	int unread;
+
+	log_out_journal(fd, path, nullptr, 0);
+	while (limit_ms-- > 0 && ioctl(fd, SIOCOUTQ, &unread) == 0 && unread > 0)
+		poll(nullptr, 0, 1);
 }

@@ -18,4 +18,7 @@
  * that listens at `path`. Returns false if the journal does not accept it at once. */
 bool log_out_journal(int fd, const char *path, struct iovec *pieces, size_t count);
 
+/* Waits, for at most about limit_ms, until the journal has handled the entries sent over fd. */
+void log_out_wait(int fd, const char *path, unsigned limit_ms);
+
 #endif

@@ -63,6 +63,23 @@ static void a_journal_that_reads_nothing_is_not_waited_for(void **)
 	unlink(path);
 }
 
+/* The wait ends at its limit. Only an empty datagram follows the entry. */
+static void the_last_wait_ends_though_the_journal_hangs(void **)
+{
+	const char *path = folder_path(&folder, "journal");
+	int journal = journal_at(path), fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	char got[200];
+
+	assert_true(say(fd, path, "A=1", "\n"));
+	log_out_wait(fd, path, 2);
+	assert_int_equal(recv(journal, got, sizeof(got), 0), 4);
+	assert_int_equal(recv(journal, got, sizeof(got), 0), 0);
+	assert_int_equal(recv(journal, got, sizeof(got), 0), -1);
+	close(fd);
+	close(journal);
+	unlink(path);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, make_folder, remove_folder)
 
 UNIT_MAIN()
@@ -70,6 +87,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		TEST(an_entry_is_one_datagram),
 		TEST(a_journal_that_reads_nothing_is_not_waited_for),
+		TEST(the_last_wait_ends_though_the_journal_hangs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
