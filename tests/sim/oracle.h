@@ -27,7 +27,6 @@
  * are forgotten. The remaining acts decide about the record:
  *
  *     some are acknowledged, and all announce  → it must be there until the first may expire
- *                                                (some seconds later if its server was new)
  *     some are acknowledged, and all withdraw  → it must not be there (once repaired)
  *     all have expired                         → it must not be there (once repaired; at once when
  *                                                every announcement ever made has expired)

@@ -10,5 +10,6 @@ tests_unit_server_core_coordinate_all_SOURCES = $(unit_main) $(server_rigs) \
 	tests/unit/server/core/coordinate/test_coordinate_limits.c \
 	tests/unit/server/core/coordinate/test_coordinate_read.c \
 	tests/unit/server/core/coordinate/test_coordinate_save.c \
+	tests/unit/server/core/coordinate/test_coordinate_start.c \
 	tests/unit/server/core/coordinate/test_latest.c \
 	tests/unit/server/core/coordinate/test_rtt.c

@@ -75,48 +75,6 @@ static void an_address_that_others_cannot_reach(void **state)
 	net_expect(net, text);
 }
 
-static void waits_for_others(struct net *net, uint8_t quorum)
-{
-	net->quorum = quorum;
-	net_parts(net, 0, PARTITION_PARTIAL);
-	net->fresh[0] = true;
-	net_publish(net);
-	net_send(net, 0, NET_CLIENT, ANNOUNCE);
-	net_run(net, 500);
-	assert_int_equal(net->answer_count, 0);
-	net->fresh[0] = false;
-	net_publish(net);
-	net_run_until(net, 1);
-	net_expect(net, DONE("00"));
-	net_run(net, 10);
-	assert_true(net_has(net, 1, NET_HASH, 7));
-	/* The server does not wait for ever. */
-	net->fresh[0] = true;
-	net_publish(net);
-	net_send(net, 0, NET_CLIENT,
-		"12 0024"
-		"8899aabbccddeeff"
-		"0000003c 0000" IP_7 "01" HASH_1);
-	net_run(net, OP_WRITE_MS - 100);
-	assert_int_equal(net->answer_count, 0);
-	net_run(net, 200);
-	net_expect(net, "14 000e"
-			"8899aabbccddeeff"
-			"0000003c 01 01");
-}
-
-static void who_has_met_nobody_yet_waits(void **state)
-{
-	waits_for_others(*state, 2);
-}
-
-/* One copy would be a quorum, but this server may not be an owner, and then nobody would look for
- * the record here. */
-static void with_a_quorum_of_one_as_well(void **state)
-{
-	waits_for_others(*state, 1);
-}
-
 static void an_owner_stores_it_itself(void **state)
 {
 	struct net *net = *state;
@@ -629,8 +587,6 @@ static void many_hashes(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		TEST(who_has_met_nobody_yet_waits),
-		TEST(with_a_quorum_of_one_as_well),
 		TEST(an_announce_comes_to_all_owners),
 		TEST(an_address_that_others_cannot_reach),
 		TEST(an_owner_stores_it_itself),
