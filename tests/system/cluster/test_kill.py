@@ -104,7 +104,7 @@ class Program(threading.Thread):
     def __init__(self, test, seed):
         super().__init__(daemon=True)
         self.test, self.rng = test, random.Random(seed)
-        self.tries, self.faults, self.slowest = collections.Counter(), [], 0
+        self.tries, self.faults, self.wrong, self.slowest = collections.Counter(), [], [], 0
 
     def dht(self, *arguments):
         """Returns the servers that it was given, if it has succeeded."""
@@ -121,6 +121,8 @@ class Program(threading.Thread):
             if run.returncode == 0 or self.test.may_have_given_up(servers, start):
                 return servers if run.returncode == 0 else None
             said.append((servers, run.returncode, run.stderr))
+            self.wrong.append(f"dht {arguments}: {said}, {time.monotonic() - start:.2f} s, "
+                              f"{self.test.dead} is dead")
             time.sleep(AGAIN)
         self.faults.append(f"dht {arguments}: {said}, {self.test.dead} is dead")
         return None
@@ -204,7 +206,7 @@ class Killed(unittest.TestCase):
               f"{program.slowest:.2f} s", file=sys.stderr)
         self.assertEqual([fault for client in clients for fault in client.faults], [])
         lab.timed("the slowest request", max(c.slowest for c in bare), SERVERS * TIMEOUT)
-        self.assertEqual((wrong, set(program.tries)), ([], {1}))
+        self.assertEqual((wrong + program.wrong, set(program.tries)), ([], {1}))
 
 
 if __name__ == "__main__":
