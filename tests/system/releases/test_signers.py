@@ -359,9 +359,14 @@ class Versions(SignersTest):
 class Seeded(SignersTest):
     """tests/signers has many more seeds, without the programs."""
 
+    def back_to_first(self):
+        """The history has only 100 releases, so a long run goes back to an earlier rollback."""
+        return "--rollback", "--to", min(row["sequence"] for row in self.releases()
+                                         if row["list"] == self.first_list)
+
     def change(self):
         self.signers = self.draw.sample(sorted(self.people), self.draw.randrange(3))
-        back = ("--rollback", "--to", 1) if self.is_held else ()
+        back = self.back_to_first() if self.is_held else ()
         self.name_signers(*self.signers, options=(*back, *self.ignored()))
         self.removed += [(name, self.term) for name in self.granted]
         self.term, self.granted = self.term + 1, self.signers
@@ -378,7 +383,7 @@ class Seeded(SignersTest):
         self.release("--batch", 1, "--stop-after", 0)
 
     def roll_back(self):
-        self.run_as(self.draw.choice(self.signers or ["owner"]), "--rollback", "--to", 1,
+        self.run_as(self.draw.choice(self.signers or ["owner"]), *self.back_to_first(),
                     *self.ignored())
         self.files, self.is_held = self.first, False
 
@@ -411,7 +416,7 @@ class Seeded(SignersTest):
         self.files, self.is_held = self.first, False
         self.origin.publish(*self.WAIT, files={"forged": b""})
         shutil.copytree(self.origin.source, self.origin.shared / "forged")
-        forged = self.releases()[0]["list"]
+        forged, self.first_list = (row["list"] for row in self.releases())
         self.origin.publish("--rollback", *self.WAIT)
         steps = [self.change, self.release, self.hold_release, self.roll_back, self.switch]
         for step in self.draw.choices(steps, (3, 4, 1, 1, 2), k=lab.size(20, 200)):
@@ -427,7 +432,8 @@ class Seeded(SignersTest):
                 self.run_as("owner", "--continue", self.releases()[0]["sequence"], *self.ignored())
                 self.have(up, self.files)
             self.assertEqual([node.ip for node in up if "forged" in contents(node.current)], [])
-        self.assertEqual([row["sequence"] for row in self.releases() if row["list"] == forged], [2])
+        for row in self.releases():
+            self.assertEqual(row["list"] == forged, row["sequence"] == 2, row)
 
 
 lab.main()
