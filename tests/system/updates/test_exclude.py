@@ -4,6 +4,7 @@
 dht(1) differs from rsync in one way: a pattern with a slash begins at the top of the folder. So
 rsync gets such a pattern with a slash in front.
 """
+import concurrent.futures
 import re
 import shutil
 import subprocess
@@ -66,13 +67,18 @@ class Exclude(lab.FolderTest):
             self.skipTest("there is no rsync")
         (self.folder / "copy").mkdir()
         matching = 0
+        # rsync sleeps for most of its time, so several run side by side.
+        pool = concurrent.futures.ThreadPoolExecutor(8)
+        self.addCleanup(pool.shutdown, cancel_futures=True)
         for number in range(TREES):
             tree = self.folder / f"tree{number}"
             draw_tree(tree)
             everything = self.by_rsync(tree, "nothing")
-            for ours, theirs in (draw_pattern() for _ in range(PATTERNS)):
+            cases = [(ours, pool.submit(self.by_rsync, tree, theirs))
+                     for ours, theirs in (draw_pattern() for _ in range(PATTERNS))]
+            for ours, expected in cases:
                 left = self.by_dht(tree, ours)
-                self.assertEqual(left, self.by_rsync(tree, theirs), ours)
+                self.assertEqual(left, expected.result(), ours)
                 matching += "**" in ours and left != everything
         self.assertGreater(matching, TREES * PATTERNS // 10)
 
