@@ -42,7 +42,8 @@ struct act {
 	/* the smallest cluster size that a bootstrapped server of it knew; 0: none */
 	uint32_t known;
 	uint64_t first_us, last_us, acked_us;
-	uint64_t came_us; /* when the last copy arrived; at last_us it was handled */
+	uint64_t came_us;  /* when the last copy arrived; at last_us it was handled */
+	uint64_t known_us; /* once it is acknowledged, each server must know of it from this time */
 	uint64_t end_first_us, end_last_us;
 	uint64_t wall_ms;      /* the lowest wall clock of its servers when a copy arrived */
 	uint64_t clusters;     /* promises_clusters() of its servers */
@@ -453,6 +454,11 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
 	sim_count(s, a->withdraws ? TALLY_WITHDRAWN : TALLY_ACKED);
 	a->acked = true;
 	a->acked_us = s->now_us;
+	/* With a quorum of one, a server that has just started may be the only one that has the
+	 * change, until it meets the owners. */
+	a->known_us = s->now_us;
+	if (!v->bootstrapped && v->write_quorum == 1 && !promises_hold(s))
+		a->known_us += LINGER_US;
 	/* Use the smaller cluster size: the server may have reached its quorum before it met
 	 * another server, and replied only after the disk write. */
 	uint32_t known = v->bootstrapped && (a->known == 0 || v->known < a->known) ? v->known
@@ -582,7 +588,7 @@ static struct summary sum_up(const struct sim *s, const struct key *k)
 	struct summary sum = {.end_first_us = SIM_NEVER, .excused = true};
 
 	for (const struct act *a = k->acts; a; a = a->next) {
-		uint64_t known = a->acked ? a->acked_us : a->first_us;
+		uint64_t known = a->acked ? a->known_us : a->first_us;
 		sum.any = true;
 		sum.known_us = known > sum.known_us ? known : sum.known_us;
 		sum.acked |= a->acked;

@@ -27,6 +27,8 @@
  * are forgotten. The remaining acts decide about the record:
  *
  *     some are acknowledged, and all announce  → it must be there until the first may expire
+ *                                                (with a quorum of one, from some seconds later
+ *                                                if its server had just started)
  *     some are acknowledged, and all withdraw  → it must not be there (once repaired)
  *     all have expired                         → it must not be there (once repaired; at once when
  *                                                every announcement ever made has expired)

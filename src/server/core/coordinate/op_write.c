@@ -48,12 +48,21 @@ static struct tally tally_of(const struct view *v, const struct op *op, unsigned
 
 /* How many copies a write needs: the write quorum, or the number of known members if that is
  * smaller. Members that are down count, and so does a seed that was never reached. A starting
- * server does not know that number yet. */
+ * server that knows no other one yet needs two, because no other server would find its copy. */
 static uint32_t needed(const struct view *v)
 {
 	uint32_t quorum = v->write_quorum;
 
-	return !v->bootstrapped || quorum < v->expected ? quorum : v->expected;
+	if (!v->bootstrapped)
+		return quorum < 2 && v->known < 2 ? 2 : quorum;
+	return quorum < v->expected ? quorum : v->expected;
+}
+
+/* A starting server may take itself for an owner only because it has not heard of the real ones. No
+ * lookup would find its copy. But a quorum of one is chosen so that no other server is awaited. */
+static bool own_copy_counts(const struct view *v)
+{
+	return v->bootstrapped || v->write_quorum == 1;
 }
 
 /* Returns the write's status for hash i: an enum msg_status, or PENDING while it is undecided. */
@@ -61,9 +70,7 @@ static int status_of(const struct view *v, const struct op *op, unsigned i, bool
 {
 	if (op->hashes[i].blocked)
 		return STATUS_REFUSED;
-	/* A starting server may take itself for an owner only because it has not heard of the real
-	 * ones. No lookup would find its copy, so that does not count yet. */
-	struct tally t = tally_of(v, op, i, own && v->bootstrapped);
+	struct tally t = tally_of(v, op, i, own && own_copy_counts(v));
 	uint32_t need = needed(v);
 	uint32_t can = need < t.alive ? need : t.alive;
 

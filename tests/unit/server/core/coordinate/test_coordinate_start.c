@@ -85,6 +85,22 @@ static void the_copies_of_others_count_before_that(void **state)
 	net_publish(net);
 }
 
+/* Two servers have that quorum, so that one of them works while the other is down. */
+static void with_a_quorum_of_one_our_copy_is_enough(void **state)
+{
+	struct net *net = *state;
+
+	net->quorum = 1;
+	net->starting[0] = true;
+	net_publish(net);
+	net->cut[0][1] = net->cut[0][2] = true;
+	net_send(net, 0, NET_CLIENT, ANNOUNCE);
+	net_run(net, 10);
+	net_expect(net, DONE("00"));
+	net->starting[0] = false;
+	net_publish(net);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
 
 UNIT_MAIN()
@@ -94,6 +110,7 @@ UNIT_MAIN()
 		TEST(with_a_quorum_of_one_as_well),
 		TEST(our_copy_counts_once_we_are_bootstrapped),
 		TEST(the_copies_of_others_count_before_that),
+		TEST(with_a_quorum_of_one_our_copy_is_enough),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
