@@ -457,7 +457,7 @@ void oracle_acked(struct sim *s, struct node *n, const struct ask *r, uint32_t i
 	/* With a quorum of one, a server that has just started may be the only one that has the
 	 * change, until it meets the owners. */
 	a->known_us = s->now_us;
-	if (!v->bootstrapped && v->write_quorum == 1 && !promises_hold(s))
+	if (!v->bootstrapped && v->write_quorum == 1 && v->known != 1 && !promises_hold(s))
 		a->known_us += LINGER_US;
 	/* Use the smaller cluster size: the server may have reached its quorum before it met
 	 * another server, and replied only after the disk write. */
