@@ -432,8 +432,10 @@ class Seeded(SignersTest):
                 self.run_as("owner", "--continue", self.releases()[0]["sequence"], *self.ignored())
                 self.have(up, self.files)
             self.assertEqual([node.ip for node in up if "forged" in contents(node.current)], [])
-        for row in self.releases():
-            self.assertEqual(row["list"] == forged, row["sequence"] == 2, row)
+        rows = self.releases()
+        has_dropped_it = len(rows) == 100 and rows[-1]["sequence"] > 2
+        self.assertEqual([row["sequence"] for row in rows if row["list"] == forged],
+                         [] if has_dropped_it else [2])
 
 
 lab.main()
