@@ -23,8 +23,10 @@ class UnchangedFiles(ChannelsTest):
                                                         capture_output=True).returncode:
             self.skipTest("strace is missing, or may not trace")
         self.trace = self.folder / "trace"
+        # These options keep each call on one line, whatever other threads do meanwhile.
+        whole_lines = ("--status=!detached", "--quiet=exit", "--signal=none")
         # LeakSanitizer does not work under ptrace.
-        self.traced = {"before": ("strace", "-f", "-y", "-o", self.trace),
+        self.traced = {"before": ("strace", "-f", "-y", *whole_lines, "-o", self.trace),
                        "env": {"ASAN_OPTIONS": "detect_leaks=0:verify_asan_link_order=0"}}
         write(self.origin.source, {f"sub/module-{n}": b"%d" % n for n in range(FILES)})
         self.origin.publish(self.origin.source)
