@@ -242,6 +242,7 @@ void lookup_forget(struct lookup *l)
 {
 	pthread_mutex_lock(&l->lock);
 	peer_table_clear(&l->known);
+	l->era++;
 	pthread_mutex_unlock(&l->lock);
 }
 

@@ -145,7 +145,8 @@ bool lookup_set_zone(struct lookup *l, const char *label);
 /* Whether the address is in `neighbours`. */
 [[nodiscard]] bool lookup_allows(struct lookup *l, const struct ip *ip);
 
-/* Clears the cached answers and failures, so that the next query does a new lookup. */
+/* Clears the cached answers and failures, so that the next query does a new lookup. A HEAD
+ * request that is still running no longer bars its provider if it fails. */
 void lookup_forget(struct lookup *l);
 
 /* ---- Plain requests to the directory, without checking providers ---- */

@@ -31,6 +31,7 @@ struct lookup {
 	char zone[ZONE_MAX]; /* this machine's zone label, or "" */
 	bool by_default;     /* `neighbours` has the default networks, which are refreshed */
 	struct peer_table known;
+	uint64_t era;             /* how often `known` was cleared */
 	int silence;              /* nonzero: queries fail at once with this enum dht_error */
 	uint64_t silent_until_ms; /* when `silence` ends */
 };

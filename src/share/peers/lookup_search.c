@@ -50,6 +50,7 @@ struct check {
 	struct search *search;
 	struct peer_request request;
 	uint64_t begun_ms, due_ms;
+	uint64_t era; /* the lookup's, at begun_ms */
 	bool is_near; /* by its address */
 	bool overdue; /* due_ms has passed, and the provider counts as silent */
 };
@@ -92,6 +93,7 @@ static void set_due(struct check *c)
 
 	pthread_mutex_lock(&lookup->lock);
 	uint64_t late_ms = peer_table_lateness(&lookup->known, &c->request.ask.to, c->begun_ms);
+	c->era = lookup->era;
 	pthread_mutex_unlock(&lookup->lock);
 	c->due_ms = c->begun_ms + lookup->patience_ms;
 	if (2 * late_ms <= lookup->patience_ms)
@@ -188,14 +190,19 @@ static void note_proof(const struct check *c)
 static void note_failure(const struct check *c, struct peer_error why)
 {
 	struct search *s = c->search;
+	struct lookup *lookup = s->lookup;
 	bool is_there = why.kind != PEER_ERR_SILENT && why.kind != PEER_ERR_UNREACHABLE;
 
 	if (why.kind == PEER_ERR_SILENT && s->proof_ms > LOOKUP_PROOF_MS)
 		why.code = PEER_SILENT_AGAIN;
 	note_trouble(s, &why);
 	/* The next query may be for a user who gets private files. */
-	if (why.kind != PEER_ERR_FULL && why.kind != PEER_ERR_PRIVATE)
-		lookup_bar(s->lookup, &why, is_there ? s->sha256 : NULL, 0);
+	if (why.kind == PEER_ERR_FULL || why.kind == PEER_ERR_PRIVATE)
+		return;
+	pthread_mutex_lock(&lookup->lock);
+	if (c->era == lookup->era)
+		peer_table_failed(&lookup->known, &why, is_there ? s->sha256 : NULL, 0, clock_ms());
+	pthread_mutex_unlock(&lookup->lock);
 }
 
 static void end_check(struct check *c)

@@ -29,7 +29,8 @@ struct place {
 	const char *answer; /* '*' is the hash that was asked for; NULL: it never answers */
 	int fd;
 	pthread_t thread;
-	_Atomic(unsigned) asked;
+	_Atomic(unsigned) asked, ended;
+	atomic_int client; /* the connection that was last asked on */
 };
 
 static void serve(struct place *p, int fd)
@@ -43,6 +44,7 @@ static void serve(struct place *p, int fd)
 		len += (size_t)n;
 	if (len == 0)
 		return;
+	p->client = fd;
 	p->asked++;
 	hash = strstr(request, "/sha256/");
 	assert_non_null(hash);
@@ -68,6 +70,7 @@ static void *accept_all(void *arg)
 	while ((fd = accept(p->fd, NULL, NULL)) >= 0) {
 		serve(p, fd);
 		close(fd);
+		p->ended++;
 	}
 	return NULL;
 }
@@ -388,6 +391,30 @@ static void on_list(void *arg, int error, const struct dht_answer *answer)
 	sem_post(&s->told);
 }
 
+static void a_request_that_fails_late_counts_unless_all_was_forgotten(void **)
+{
+	static const char *const answers[] = {NULL};
+	const struct lookup_wish wish = {.sha256 = (const uint8_t[32]){1}, .proof_ms = SLOW_MS};
+
+	for (int forgets = 0; forgets < 2; forgets++) {
+		struct scene s;
+		struct addr provider;
+		start(&s, answers, 1, "127.8.1.0/24", 1);
+		assert_int_equal(addr_parse("127.8.1.1", ntohs(s.at[0].sin_port), &provider), 0);
+		assert_int_equal(lookup_wait(s.lookup, &wish, &s.answer), 0);
+		WAIT_UNTIL(s.places[0].asked > 0);
+		if (forgets)
+			lookup_forget(s.lookup);
+		assert_int_equal(shutdown(s.places[0].client, SHUT_WR), 0);
+		WAIT_UNTIL(s.places[0].ended > 0);
+		/* The lookup thread answers this after it has dealt with the failure. */
+		lookup_list(s.lookup, &(struct dht_hash){.len = 32}, on_list, &s);
+		wait_told(&s);
+		assert_int_equal(lookup_is_barred(s.lookup, &provider, wish.sha256), !forgets);
+		stop(&s);
+	}
+}
+
 static void on_statuses(void *arg, int error, const uint8_t *statuses, size_t count)
 {
 	struct scene *s = arg;
@@ -436,6 +463,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_known_provider_does_not_hide_those_of_a_slow_directory),
 		cmocka_unit_test(an_assumed_provider_is_not_asked_and_hides_no_other),
 		cmocka_unit_test(a_silent_server_is_left_for_the_next),
+		cmocka_unit_test(a_request_that_fails_late_counts_unless_all_was_forgotten),
 		cmocka_unit_test(the_directory_can_be_asked_and_told),
 	};
 
