@@ -98,12 +98,19 @@ class DayTest(unittest.TestCase):
         return [m for m in self.machines if m.runs()]
 
     def wait(self, members=None):
-        """Runs 'dhtctl wait' at each running server, until it sees all of them."""
+        """Runs 'dhtctl wait' at each running server, until it sees all of them. A server counts
+        a new member a moment before it can ask that member for records. Promise 3 allows a second
+        for this, so that is awaited too."""
+        def owners(m):
+            return len(fleet.call(m, "ListPartitions", count=0)["servers"])
+
         running = self.running()
+        members = members or len(running)
         for m in running:
             with lab.within("a server sees all members", SOON):
-                self.ctl(m, "wait", "--members", str(members or len(running)),
-                         "--timeout", f"{lab.PATIENCE}s")
+                self.ctl(m, "wait", "--members", str(members), "--timeout", f"{lab.PATIENCE}s")
+        for m in running:
+            self.soon(lambda m=m: owners(m) >= members, "a server can ask all members", 1)
 
     def wait_dead(self, *machines):
         """Waits until all running servers have noticed that these were killed."""
