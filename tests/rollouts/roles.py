@@ -11,6 +11,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import time
 
 import channels
@@ -160,7 +161,11 @@ class UrlPublisher(FilePublisher):
     def __init__(self, rollout, rng):
         super().__init__(rollout, rng)
         self.top = self.machine.disk / "www"
-        self.web = webserver.Server((self.machine.ip, 80), Site, self.machine.space.socket())
+        # This is Debian's default. BBR can take two outages for a rate limit, and then sends a few
+        # hundred bytes a second for minutes. That would be a fault that the oracle does not know.
+        listener = self.machine.space.socket()
+        listener.setsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, b"cubic")
+        self.web = webserver.Server((self.machine.ip, 80), Site, listener)
         self.web.top, self.web.trouble = self.top, None
         self.web.start()
 
