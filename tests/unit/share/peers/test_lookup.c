@@ -394,6 +394,8 @@ static void on_list(void *arg, int error, const struct dht_answer *answer)
 static void a_request_that_fails_late_counts_unless_all_was_forgotten(void **)
 {
 	static const char *const answers[] = {NULL};
+	/* The client closes the connection when it has read this, which the test waits for. */
+	static const char failure[] = "HTTP/1.1 500 Failed\r\nConnection: close\r\n\r\n";
 	const struct lookup_wish wish = {.sha256 = (const uint8_t[32]){1}, .proof_ms = SLOW_MS};
 
 	for (int forgets = 0; forgets < 2; forgets++) {
@@ -405,7 +407,7 @@ static void a_request_that_fails_late_counts_unless_all_was_forgotten(void **)
 		WAIT_UNTIL(s.places[0].asked > 0);
 		if (forgets)
 			lookup_forget(s.lookup);
-		assert_int_equal(shutdown(s.places[0].client, SHUT_WR), 0);
+		assert_int_equal(dprintf(s.places[0].client, "%s", failure), strlen(failure));
 		WAIT_UNTIL(s.places[0].ended > 0);
 		/* The lookup thread answers this after it has dealt with the failure. */
 		lookup_list(s.lookup, &(struct dht_hash){.len = 32}, on_list, &s);
