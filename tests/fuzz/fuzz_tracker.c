@@ -139,31 +139,21 @@ static size_t step(struct fuzz *f, const uint8_t *data, size_t size)
 	return 2 + len;
 }
 
-static struct fuzz *running;
-
-/* Also called at the exit: LeakSanitizer does not see the pointers in a table's own mappings, and
- * would take what they point to for lost. */
-static void end_server(void)
-{
-	if (running)
-		server_free(running->server);
-	free(running);
-	running = NULL;
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static struct fuzz *f;
 	static unsigned inputs;
 
-	if (inputs == 0 && atexit(end_server) != 0)
-		abort();
-	if (!running)
-		running = start();
+	if (!f)
+		f = start();
 	for (size_t at = 0; at + 2 <= size;)
-		at += step(running, data + at, size - at);
+		at += step(f, data + at, size - at);
 	if (inputs++ % CHECK_EVERY == 0)
-		table_check(server_table(running->server));
-	if (inputs % SERVER_LIFE == 0)
-		end_server();
+		table_check(server_table(f->server));
+	if (inputs % SERVER_LIFE == 0) {
+		server_free(f->server);
+		free(f);
+		f = NULL;
+	}
 	return 0;
 }

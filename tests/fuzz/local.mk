@@ -14,6 +14,10 @@ EXTRA_DIST += tests/fuzz/run-corpus.sh tests/fuzz/corpus
 corpus_tests += tests/fuzz/run-corpus.sh
 tests/fuzz/run-corpus.log: $(fuzz_replays)
 
+# For the targets that keep a server from one input to the next.
+fuzz_table_sources = tests/fuzz/fuzz.h tests/fuzz/mappings.c
+fuzz_table_ldflags = -Wl,--wrap=mmap
+
 tests_fuzz_replay_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_client_LDADD = libclient.la
 
@@ -39,11 +43,15 @@ tests_fuzz_replay_head_LDADD = libshare.a libbase.la
 tests_fuzz_replay_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_http_LDADD = $(daemon_ldadd)
 
-tests_fuzz_replay_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_inside_SOURCES = tests/fuzz/fuzz_inside.c $(fuzz_table_sources) \
+	tests/fuzz/replay.c
 tests_fuzz_replay_inside_LDADD = $(corecheck_ldadd)
+tests_fuzz_replay_inside_LDFLAGS = $(AM_LDFLAGS) $(fuzz_table_ldflags)
 
-tests_fuzz_replay_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c $(fuzz_table_sources) \
+	tests/fuzz/replay.c
 tests_fuzz_replay_checkpoint_LDADD = $(core_ldadd)
+tests_fuzz_replay_checkpoint_LDFLAGS = $(AM_LDFLAGS) $(fuzz_table_ldflags)
 
 tests_fuzz_replay_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_msg_LDADD = libwire.la
@@ -55,8 +63,10 @@ fuzz_peer_sources = tests/fuzz/fuzz_peer.c tests/fuzz/fuzz.h tests/unit/common/w
 tests_fuzz_replay_peer_SOURCES = $(fuzz_peer_sources) tests/fuzz/replay.c
 tests_fuzz_replay_peer_LDADD = libwire.la
 
-tests_fuzz_replay_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_server_SOURCES = tests/fuzz/fuzz_server.c $(fuzz_table_sources) \
+	tests/fuzz/replay.c
 tests_fuzz_replay_server_LDADD = $(corecheck_ldadd)
+tests_fuzz_replay_server_LDFLAGS = $(AM_LDFLAGS) $(fuzz_table_ldflags)
 
 tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_sums_LDADD = $(dht_ldadd)
@@ -67,8 +77,10 @@ tests_fuzz_replay_record_LDADD = $(share_ldadd)
 tests_fuzz_replay_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_line_LDADD = libshare.a libsys.a libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 
-tests_fuzz_replay_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_tracker_SOURCES = tests/fuzz/fuzz_tracker.c $(fuzz_table_sources) \
+	tests/fuzz/replay.c
 tests_fuzz_replay_tracker_LDADD = $(core_ldadd)
+tests_fuzz_replay_tracker_LDFLAGS = $(AM_LDFLAGS) $(fuzz_table_ldflags)
 
 tests_fuzz_replay_varlink_SOURCES = tests/fuzz/fuzz_varlink.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_varlink_LDADD = $(daemon_ldadd)
@@ -108,12 +120,12 @@ tests_fuzz_fuzz_head_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_http_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_http_LDFLAGS = $(fuzz_ldflags)
-tests_fuzz_fuzz_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_inside_SOURCES = tests/fuzz/fuzz_inside.c $(fuzz_table_sources)
 tests_fuzz_fuzz_inside_LDADD = $(corecheck_ldadd)
-tests_fuzz_fuzz_inside_LDFLAGS = $(fuzz_ldflags)
-tests_fuzz_fuzz_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_inside_LDFLAGS = $(fuzz_ldflags) $(fuzz_table_ldflags)
+tests_fuzz_fuzz_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c $(fuzz_table_sources)
 tests_fuzz_fuzz_checkpoint_LDADD = $(core_ldadd)
-tests_fuzz_fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags) $(fuzz_table_ldflags)
 tests_fuzz_fuzz_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_msg_LDADD = libwire.la
 tests_fuzz_fuzz_msg_LDFLAGS = $(fuzz_ldflags)
@@ -123,9 +135,9 @@ tests_fuzz_fuzz_pages_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_peer_SOURCES = $(fuzz_peer_sources)
 tests_fuzz_fuzz_peer_LDADD = libwire.la
 tests_fuzz_fuzz_peer_LDFLAGS = $(fuzz_ldflags)
-tests_fuzz_fuzz_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_server_SOURCES = tests/fuzz/fuzz_server.c $(fuzz_table_sources)
 tests_fuzz_fuzz_server_LDADD = $(corecheck_ldadd)
-tests_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags) $(fuzz_table_ldflags)
 tests_fuzz_fuzz_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_sums_LDADD = $(dht_ldadd)
 tests_fuzz_fuzz_sums_LDFLAGS = $(fuzz_ldflags)
@@ -135,9 +147,9 @@ tests_fuzz_fuzz_record_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_line_LDADD = libshare.a libsys.a libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 tests_fuzz_fuzz_line_LDFLAGS = $(fuzz_ldflags)
-tests_fuzz_fuzz_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_tracker_SOURCES = tests/fuzz/fuzz_tracker.c $(fuzz_table_sources)
 tests_fuzz_fuzz_tracker_LDADD = $(core_ldadd)
-tests_fuzz_fuzz_tracker_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_tracker_LDFLAGS = $(fuzz_ldflags) $(fuzz_table_ldflags)
 tests_fuzz_fuzz_varlink_SOURCES = tests/fuzz/fuzz_varlink.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_varlink_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_varlink_LDFLAGS = $(fuzz_ldflags)
