@@ -97,6 +97,7 @@ class Marks(ChannelsTest):
                     self.is_whole_again("--delete")
 
     def test_the_release_is_kept_when_a_newer_one_arrives_first(self):
+        """The new record may stop a repair. Its hidden files then stay until the release goes."""
         self.restore(NO_MARKS)
         newer = self.release(2)
         shutil.move(self.origin.source, self.origin.shared / "former")
@@ -106,7 +107,9 @@ class Marks(ChannelsTest):
                 self.restore(marks)
                 self.once("--delete")
                 self.have([self.node], newer)
-                self.assertEqual(contents(self.releases / self.name), {**self.files, **UPLOAD})
+                kept = {name: data for name, data in contents(self.releases / self.name).items()
+                        if not name.startswith(".dht-")}
+                self.assertEqual(kept, {**self.files, **UPLOAD})
                 self.assertEqual([mark[-5:] for mark in self.marks()], [".list"] * 2)
 
     def test_a_kept_release_with_a_second_mark(self):
