@@ -7,7 +7,8 @@
 #include <sys/mman.h>
 
 [[gnu::weak]] void __lsan_register_root_region(const void *start, size_t size);
-typeof(mmap) __real_mmap, __wrap_mmap;
+void *__real_mmap(void *at, size_t size, int protection, int flags, int fd, off_t offset);
+void *__wrap_mmap(void *at, size_t size, int protection, int flags, int fd, off_t offset);
 
 void *__wrap_mmap(void *at, size_t size, int protection, int flags, int fd, off_t offset)
 {
